@@ -35,13 +35,14 @@ mariadb_variables      the names and limits of MariaDB's variables
 rabbitmq_settings      own settings of RabbitMQ
 own_settings           the rules for own settings of all services
 own_files              the site's own files for OpenStack services
-backup_schedule        the timer for backups of the database
+backup_schedule        the timers for backups of the database and the images
 backup_target          options of the program that stores backups on other machines
 replicated_filesystem  a file system on DRBD, mounted on the primary
 external_stores        what images and volumes on external stores have in common
 volume_placement       where the replicated volume of an OpenStack service becomes active
 floating_address       an IP address that moves with a service
 only_on                restricts a resource to some nodes
+slow_nodes             longer timeouts and intervals for nodes that may stall
 agents                 files of the resource agents, and settings for the units that they start
 parts                  the data types in which blueprints describe services
 """
