@@ -9,6 +9,8 @@ making       makes a backup
 logs         copies the changes after a backup: MariaDB's binary logs
 images       the images, each stored once
 verified     whether a backup was restored and checked in the last two weeks
+attempts     failed and old backups
+records      the files in the state folder for both
 settings     the cluster file and the state folder
 scratch      restores a backup into a second server on a node, checks it, and moves data into the running server
 selection    what a restore replaces, and which tables depend on each other

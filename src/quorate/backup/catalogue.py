@@ -17,7 +17,7 @@ from quorate.backup.signed import ANOTHER, Unusable, seal, unseal
 from quorate.backup.targets import Target
 from quorate.node.changes import Position, plain
 
-__all__ = ["Backup", "Position", "Unusable", "before", "describe", "latest", "moment", "names", "read"]
+__all__ = ["Backup", "Position", "Unusable", "before", "describe", "latest", "moment", "names", "new_name", "read"]
 
 DATA, DESCRIPTION = "database.age", "backup.json"
 Rows = Mapping[str, Mapping[str, int]]
@@ -59,6 +59,11 @@ class Backup:
 def moment(time: float) -> str:
     """A time, for people."""
     return datetime.fromtimestamp(time, UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
+
+
+def new_name() -> str:
+    """The name of a backup that begins now."""
+    return datetime.now(UTC).strftime("%Y%m%dT%H%M%SZ")
 
 
 def describe(backup: Backup, key: bytes) -> bytes:

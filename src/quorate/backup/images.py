@@ -1,7 +1,8 @@
 """The images in a backup, where Glance stores them on the nodes.
 
 An image doesn't change, so a target has each one once: `CLUSTER.images/ID.TIME.COPY.age`, with the time of its file.
-Each backup has a signed list of the images at its time, `images.json`.
+Each backup has a signed list of the images at its time, `images.json`. A schedule adds one of its own, with the
+images until the next backup (`quorate.node.scheduled_images`).
 
 Every copy has a name of its own. So a file that no list has is never used again, and can be deleted (`prune`).
 """
@@ -26,15 +27,11 @@ from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.hosts.streams import stream
+from quorate.node.images import LIST, LONGEST_BACKUP, SCHEDULED_LIST, SUFFIX, file_name, newest
 from quorate.progress import Say
 
-LIST = "images.json"
-SUFFIX = ".images"
-"""The folder with the images of a cluster is called `CLUSTER.images`. No cluster's name has a dot."""
 PATIENCE = 600.0
 """Seconds without progress on the node."""
-LONGEST = timedelta(days=7)
-"""A backup without a list of images may still be running for so long."""
 
 
 @dataclass(frozen=True)
@@ -113,25 +110,26 @@ async def save(store: Store, target: Target, cluster: str, backup: str, key: byt
             say(f"image {name}: {size / 1024**2:.0f} MiB")
     async with target.writing(f"{cluster}/{backup}/{LIST}") as file:
         content = {"backup": backup, "images": {name: asdict(each) for name, each in saved.items()}}
-        await file.write(seal(content, key))
+        await file.write(seal(content, key, for_schedule=True))
     return saved
 
 
 async def listed(target: Target, cluster: str, backup: str, key: bytes) -> Images | None:
-    """The images at the time of a backup. None if it has no list of images. Raises Unusable."""
-    path = f"{cluster}/{backup}/{LIST}"
-    try:
-        content = unseal(await target.read(path), key, str(target.folder / path))
-    except FileNotFoundError:
-        return None
-    if content["backup"] != backup:
-        raise Unusable("this list of images belongs to another backup", where=str(target.folder / path))
-    return {name: Stored(**each) for name, each in content["images"].items()}
+    """The images of a backup. None if it has no list of images. Raises Unusable."""
+    lists = []
+    for file in (LIST, SCHEDULED_LIST):
+        path = f"{cluster}/{backup}/{file}"
+        with contextlib.suppress(FileNotFoundError):
+            content = unseal(await target.read(path), key, str(target.folder / path), by_schedule=True)
+            if content["backup"] != backup:
+                raise Unusable("this list of images belongs to another backup", where=str(target.folder / path))
+            lists.append(content["images"])
+    return {name: Stored(**each) for name, each in newest(lists).items()} if lists else None
 
 
 async def search(target: Target, cluster: str, wanted: Collection[str] | None, key: bytes) -> Images:
     """The latest copies of images. `wanted` has their IDs; None: all that the latest list has."""
-    view = await target.view(cluster, LIST)
+    view = await target.view(cluster, LIST, SCHEDULED_LIST)
     found: dict[str, Stored] = {}
     for name in reversed(await view.names(cluster)):
         with contextlib.suppress(Unusable):
@@ -149,14 +147,15 @@ async def prune(target: Target, cluster: str, key: bytes) -> int:
 
     Another machine may be making a backup: it has written the settings, but not yet its list. Then nothing is deleted.
     A backup that begins later uses only images that are listed now, and new copies. An interrupted one leaves the same
-    traces, so it delays this for a while.
+    traces, so it delays this for a while. If a copy by the schedule is deleted before it is listed, the schedule makes
+    another one.
     """
     present = await target.names(f"{cluster}{SUFFIX}")  # before the lists, which may grow
-    view = await target.view(cluster, LIST)
+    view = await target.view(cluster, LIST, SCHEDULED_LIST)
     needed: set[str] = set()
     for name in await view.names(cluster):
-        found = await listed(view, cluster, name, key)
-        if found is None and settings.DESCRIPTION in await view.names(f"{cluster}/{name}") and _is_recent(name):
+        found, files = await listed(view, cluster, name, key), await view.names(f"{cluster}/{name}")
+        if LIST not in files and settings.DESCRIPTION in files and _is_recent(name):
             return 0
         needed |= {_file(each, image) for each, image in (found or {}).items()}
     unused = [name for name in present if name not in needed]
@@ -169,7 +168,7 @@ async def restore(store: Store, target: Target, cluster: str, name: str, image: 
     """Writes an image into the store. Raises Unusable, HostError."""
     path = f"{cluster}{SUFFIX}/{_file(name, image)}"
     own = age.new()
-    request = store.request("receive", name=name, size=image.size, key=own.decode())
+    request = store.request("receive", name=name, size=image.size, time=image.time, key=own.decode())
     file = Handover(key, own)
     damaged = Unusable("this image is missing or damaged", where=str(target.folder / path), means="It wasn't restored.")
     hash_ = hashlib.sha256()
@@ -196,7 +195,7 @@ async def _copy(store: Store, target: Target, cluster: str, name: str, time: int
     """Copies an image. None if it has been deleted meanwhile."""
     request = store.request("send", name=name, key=age.public(key))
     copy = secrets.token_hex(4)
-    path = f"{cluster}{SUFFIX}/{_file(name, Stored(0, time, '', copy))}"
+    path = f"{cluster}{SUFFIX}/{file_name(name, time, copy)}"
     hash_ = hashlib.sha256()
     try:
         async with (
@@ -207,7 +206,7 @@ async def _copy(store: Store, target: Target, cluster: str, name: str, time: int
                 await file.write(piece)
                 hash_.update(piece)
             with explained(store.host):
-                size = (await running.finish())["size"]
+                size = (await running.finish())["image"]
     except HostError:
         if name in (await store.images() or {name}):
             raise
@@ -220,8 +219,8 @@ def _is_recent(backup: str) -> bool:
         made = datetime.strptime(backup, "%Y%m%dT%H%M%SZ").replace(tzinfo=UTC)
     except ValueError:
         return False
-    return datetime.now(UTC) - made < LONGEST
+    return datetime.now(UTC) - made < timedelta(days=LONGEST_BACKUP)
 
 
 def _file(name: str, image: Stored) -> str:
-    return f"{name}.{image.time}.{image.copy}.age" if image.copy else f"{name}.{image.time}.age"
+    return file_name(name, image.time, image.copy)

@@ -1,11 +1,10 @@
 """Makes a backup of the running database."""
 
 import hashlib
-import time
 
 from quorate import node
 from quorate.backup import logs
-from quorate.backup.catalogue import DATA, DESCRIPTION, Backup, Unusable, describe, latest
+from quorate.backup.catalogue import DATA, DESCRIPTION, Backup, Unusable, describe, latest, new_name
 from quorate.backup.failures import explained
 from quorate.backup.targets import PATIENCE, Target
 from quorate.credentials import age
@@ -23,7 +22,7 @@ async def make(host: Host, socket: str, target: Target, cluster: str, key: bytes
 
     The changes since the backup before are added to that one. So all moments until the new backup can be restored.
     """
-    name = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    name = new_name()
     # The program on the node waits longer than this side, which knows the reason.
     request = {"socket": socket, "key": age.public(key), "patience": PATIENCE * 1.5}
     size, hash_, shown = 0, hashlib.sha256(), 1

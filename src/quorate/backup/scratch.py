@@ -100,16 +100,8 @@ class Scratch:
 
     async def check(self, backup: Backup) -> tuple[Rows, list[str]]:
         """Checks all tables, and compares their rows with those at the time of the backup. Returns what is wrong."""
-        found = await self._do("check")
-        wrong = list(found["bad"])
-        for database, tables in (backup.rows or {}).items():
-            for table, expected in tables.items():
-                rows = found["rows"].get(database, {}).get(table)
-                if rows is None:
-                    wrong.append(f"{database}.{table} is missing")
-                elif rows != expected:
-                    wrong.append(f"{database}.{table} has {rows} rows instead of {expected}")
-        return found["rows"], wrong
+        found = await self._do("check", rows=backup.rows)
+        return found["rows"], found["bad"]
 
     async def compare(self) -> Comparison:
         """Compares the backup with the data in use."""
@@ -143,8 +135,8 @@ class Scratch:
         """The beginning of a request to a program on the node."""
         return {"do": action, "folder": self.folder, "user": self.user, "socket": self.live}
 
-    async def _do(self, action: str) -> Any:
-        return await self._ask(node.source("scratch"), self.request(action))
+    async def _do(self, action: str, **details: object) -> Any:
+        return await self._ask(node.source("scratch"), {**self.request(action), **details})
 
     async def _exchange(self, action: str, **details: object) -> Any:
         return await self._ask(EXCHANGE, {**self.request(action), **details})

@@ -20,6 +20,8 @@ from quorate.credentials import age
 from quorate.errors import InputError
 
 DATA, DESCRIPTION = "settings.age", "settings.json"
+SUFFIX = ".settings"
+"""`CLUSTER.settings/TIME/` has the archives for scheduled backups, one for each change."""
 LEFT_OUT = ("backups", "drills", "lab")
 """Folders in the state folder: large, or of use on this machine alone."""
 
@@ -44,16 +46,28 @@ async def save(
         await writer.write(seal({"path": path, "sha256": hashlib.sha256(data).hexdigest()}, key))
 
 
-async def latest(target: Target, cluster: str) -> str:
-    """The path of the latest backup that has such an archive. Raises Unusable."""
-    view = await target.view(cluster)
-    for name in reversed(await view.names(cluster)):
-        if DESCRIPTION in await view.names(f"{cluster}/{name}"):
-            return f"{cluster}/{name}"
+def fingerprint(file: Path, folder: Path, own: Mapping[str, bytes]) -> str:
+    """Changes with the cluster file, its own files, the secrets and the certificates."""
+    kept = (path for name in ("secrets", "tls", "tls-internal") for path in (folder / name).rglob("*"))
+    contents = {str(path.relative_to(folder)): path.read_bytes() for path in kept if path.is_file()}
+    return hashlib.sha256(repr((file.read_bytes(), sorted(contents.items()), sorted(own.items()))).encode()).hexdigest()
+
+
+async def latest(target: Target, cluster: str, until: str = "") -> str:
+    """The folder of the latest archive, or of the one that was current for the backup `until`. Raises Unusable."""
+    found = []
+    for folder in (cluster, cluster + SUFFIX):
+        view = await target.view(folder)
+        found += [
+            (name, folder) for name in await view.names(folder) if DESCRIPTION in await view.names(f"{folder}/{name}")
+        ]
+    if earlier := [each for each in found if not until or each[0] <= until]:
+        name, folder = max(earlier)
+        return f"{folder}/{name}"
     raise Unusable(
         "no backup of this cluster has its cluster file",
         where=str(target.folder / cluster),
-        todo="Only backups by `quorate backup` have it. Name another target with `--from`.",
+        todo="`quorate backup` adds it, and with a schedule `quorate apply`. Name another target with `--from`.",
     )
 
 

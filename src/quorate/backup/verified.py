@@ -1,16 +1,15 @@
 """Whether a backup was restored and checked in the last two weeks. `quorate status` and `quorate check` report it.
 
-`quorate backup verify` runs on the operator's machine, each week by cron, and records its result in the state folder.
-The nodes can't verify their scheduled backups: that takes the key, with which an attacker on a node could read all
-backups. Data that a node checks before it is encrypted says nothing about what comes back from the target.
+`quorate backup verify` records its result in the state folder. With a schedule, the nodes verify a backup each week
+(`quorate.node.verification`), and `quorate status` copies their latest success there.
 """
 
 import contextlib
-import json
 import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from quorate.backup import records
 from quorate.backup.signed import Unusable
 
 KEY, RECORD = "secrets/backup-key", "backup-verified.json"
@@ -24,9 +23,16 @@ def recorded(folder: Path) -> Iterator[None]:
     try:
         yield
     except Unusable as error:
-        _write(folder, str(error))
+        records.write(folder / RECORD, time.time(), str(error))
         raise
-    _write(folder, "")
+    records.write(folder / RECORD, time.time(), "")
+
+
+def observed(folder: Path, moment: float) -> None:
+    """Records that a node has found a backup good, unless a later result is known."""
+    last = records.read(folder / RECORD)
+    if moment > (last.time if last else 0):
+        records.write(folder / RECORD, moment, "")
 
 
 def problem(folder: Path, now: float) -> str:
@@ -35,19 +41,8 @@ def problem(folder: Path, now: float) -> str:
         made = (folder / KEY).stat().st_mtime
     except OSError:
         return ""
-    try:
-        last = json.loads((folder / RECORD).read_text())
-        checked, failure = float(last["time"]), str(last["problem"])
-    except (OSError, ValueError, TypeError, KeyError):
-        checked, failure = made, ""  # the first backup was made then
+    checked, failure = records.read(folder / RECORD) or (made, "")  # the first backup was made then
     if failure:
         return f"the last verified backup can't be restored: {failure}"
     days = int((now - checked) / 86400)
     return f"no backup has been verified for {days} days" if days > LONGEST else ""
-
-
-def _write(folder: Path, problem: str) -> None:
-    path = folder / RECORD
-    new = path.with_suffix(".new")
-    new.write_text(json.dumps({"time": time.time(), "problem": problem}))
-    new.replace(path)

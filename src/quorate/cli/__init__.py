@@ -32,6 +32,8 @@ backup             `backup`: protect the cloud's data against deletion and destr
 restore            `restore`: replace databases or tables by those of a backup
 backup_site        what these two share: options, the site with its key, the database's hosts
 backup_extras      what a backup has besides the database
+backup_settings    backs up the cluster file and the state folder, also after a change
+backup_warnings    what `status` and `check` report about backups
 backup_extract     `backup extract`: the cluster file and state folder, on a new machine
 moment             a moment in the past, as people write it
 drill_backups      backups for the drill of an accidental deletion

@@ -10,7 +10,7 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
-from quorate.backup import catalogue, making, verified
+from quorate.backup import attempts, catalogue, making, verified
 from quorate.backup import logs as binary_logs
 from quorate.backup.catalogue import Backup, Rows, Unusable
 from quorate.backup.scratch import Scratch
@@ -87,7 +87,7 @@ def backup(
             return made
 
     site.enter()
-    with alone(site):
+    with alone(site), attempts.recorded(site.folder):
         made = asyncio.run(make())
     print(f"{target.folder / made.path}: {readable(made.size)}, all changes until {made.moment}")
 

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from quorate.backup import images, settings
+from quorate.backup import settings
 from quorate.backup.folders import Folder
 from quorate.backup.signed import Unusable
 from quorate.backup.targets import Target
@@ -33,8 +33,10 @@ def extract(
 
     async def work() -> list[Path]:
         found = cluster or await _only_cluster(target)
-        path = f"{found}/{Path(name).name}" if name else await settings.latest(target, found)
-        return await settings.restore(target, path, to, secret)
+        until = Path(name or "").name
+        if until and until not in [*await target.names(found), *await target.names(found + settings.SUFFIX)]:
+            raise Unusable("no such backup", where=str(target.folder / found / until), todo="Name one of that folder.")
+        return await settings.restore(target, await settings.latest(target, found, until), to, secret)
 
     written = asyncio.run(work())
     for each in written:
@@ -65,7 +67,7 @@ def _read(path: Path) -> bytes:
 
 
 async def _only_cluster(target: Target) -> str:
-    names = [name for name in await target.names("") if not name.endswith(images.SUFFIX)]
+    names = [name for name in await target.names("") if "." not in name]  # not CLUSTER.images or CLUSTER.settings
     if len(names) == 1:
         return names[0]
     if not names:

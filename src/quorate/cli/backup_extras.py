@@ -2,19 +2,18 @@
 
 import asyncio
 
-from quorate.backup import images, settings
+from quorate.backup import images
 from quorate.backup.catalogue import Backup
 from quorate.backup.images import Store
 from quorate.backup.targets import Target
-from quorate.cli import own_files
+from quorate.cli import backup_settings
 from quorate.cli.progress import progress
 from quorate.cli.site import Site
 from quorate.converge.databases import CLIENT
-from quorate.errors import HostError, QuorateError
+from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.live import active_on
-from quorate.progress import Say
 from quorate.services import database
 from quorate.services.image import MOUNT, NAME, TYPES
 
@@ -25,10 +24,7 @@ IMAGES = "SELECT id FROM glance.images WHERE deleted = 0 AND status = 'active'"
 
 async def save(site: Site, hosts: Hosts, host: Host, target: Target, backup: Backup, key: bytes) -> None:
     """Adds the rest to a backup of the database."""
-    with progress().phase("Back up the cluster file and its state folder") as say:
-        found = await _describe(site, host, say)
-        own = own_files.by_relative_path(site.cluster)
-        await settings.save(target, backup.path, site.path, site.folder, found, key, own)
+    await backup_settings.save(site, host, target, backup.path, progress())
     if _has_images(site):
         with progress().phase("Back up new images") as say:
             store = await _store(site, hosts)
@@ -85,17 +81,3 @@ def _has_images(site: Site) -> bool:
 
 async def _store(site: Site, hosts: Hosts) -> Store:
     return await images.find(hosts, site.design.services[NAME].hosts, MOUNT)
-
-
-async def _describe(site: Site, host: Host, say: Say) -> dict[str, str]:
-    """Pacemaker's configuration and state, and RabbitMQ's definitions. `apply` doesn't need them; people may."""
-    commands: dict[str, tuple[str, ...]] = {"cib.xml": ("cibadmin", "--query")}
-    if site.cluster.services.messaging:
-        commands["rabbitmq.json"] = ("rabbitmqctl", "--quiet", "export_definitions", "-")
-    found = {}
-    for name, command in commands.items():
-        try:
-            found[name] = (await host.run(*command)).stdout
-        except HostError as error:  # for example a broker that is down
-            say(f"without {name}: {error.what}")
-    return found

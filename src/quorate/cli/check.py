@@ -4,7 +4,6 @@ import asyncio
 import enum
 import json
 import sys
-import time
 from dataclasses import dataclass, replace
 from datetime import UTC, date, datetime
 from functools import cached_property
@@ -13,8 +12,7 @@ from typing import Annotated
 
 import typer
 
-from quorate.backup import verified
-from quorate.cli import check_input, check_output, check_topology, check_why
+from quorate.cli import backup_warnings, check_input, check_output, check_topology, check_why
 from quorate.cli.progress import counter
 from quorate.cli.site import DEFAULT_FILE, Site, load
 from quorate.cluster.facility import Waiver
@@ -85,8 +83,8 @@ class Topology:
     def findings(self) -> list[Finding]:
         """The weaknesses, each with a fix for this cluster."""
         found = topology.findings(self.study, self.name, self.file.line, helping(self.fixes))
-        unverified = verified.problem(Path(self.name).with_suffix(".quorate"), time.time())
-        return [*found, *site_findings.findings(self.file, self.name, unverified)]
+        of_backups = backup_warnings.recorded(self.file.cluster, Path(self.name).with_suffix(".quorate"))
+        return [*found, *site_findings.findings(self.file, self.name, *of_backups)]
 
 
 def _today() -> date:

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 import typer
 from rich.console import Console
 
-from quorate.cli import clouds
+from quorate.cli import backup_settings, clouds
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
 from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, steps
@@ -123,7 +123,9 @@ def converge(site: Site, shown: Progress | None = None) -> Outcome:
             return outcome
 
     with only_one(site):
-        return asyncio.run(bring_about())
+        outcome = asyncio.run(bring_about())
+        backup_settings.save_if_outdated(site, shown)
+    return outcome
 
 
 def _converging(site: Site, hosts: Hosts) -> Converging:

@@ -9,6 +9,7 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
+from quorate.cli import backup_settings
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
@@ -75,6 +76,7 @@ def rotate(names: Names = None, file: ClusterFile = DEFAULT_FILE, output: Output
 
     with only_one(site):
         done = asyncio.run(turn())
+        backup_settings.save_if_outdated(site, shown)
     if output is Format.JSON:
         print(json.dumps(done, indent=2))
         return
@@ -100,6 +102,7 @@ def revoke(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
 
     with only_one(site):
         ring = asyncio.run(replace())
+        backup_settings.save_if_outdated(site, shown)
     if output is Format.JSON:
         print(json.dumps({"name": repository.name, "primary": ring.primary, "hosts": list(repository.hosts)}, indent=2))
     else:

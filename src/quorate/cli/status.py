@@ -3,7 +3,6 @@
 import asyncio
 import dataclasses
 import json
-import time
 from collections.abc import Mapping
 
 import typer
@@ -11,13 +10,13 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from quorate.backup import verified
+from quorate.cli import backup_warnings
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
 from quorate.converge import aside, compute_nodes
 from quorate.converge.aside import Aside
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
-from quorate.live import NodeState, Replica, State, backups, unmet
+from quorate.live import NodeState, Replica, State, unmet
 from quorate.live.settling import read_twice
 from quorate.services.parts import Clone
 
@@ -43,15 +42,10 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
             return state, unused, await compute_nodes.look(hosts, site.design)
 
     state, unused, of_compute_nodes = asyncio.run(look())
-    missing, warnings = unmet(site.design, state), backups.warnings(site.design, state, time.time())
+    missing, warnings = unmet(site.design, state), backup_warnings.of_running(site, state)
     missing += [
         f"compute node {name} is {word} in Nova" for name, word in of_compute_nodes.items() if word != compute_nodes.UP
     ]
-    database = site.cluster.services.database
-    if database and database.backup and (problem := verified.problem(site.folder, time.time())):
-        warnings.append(
-            f"{problem[0].upper()}{problem[1:]}. `quorate backup verify` restores the latest one, as a test."
-        )
     if output is Format.JSON:
         unneeded = [aside.as_json(each) for each in unused]
         whole = {"ready": not missing, "missing": missing, **dataclasses.asdict(state), "set_aside": unneeded}

@@ -1,4 +1,4 @@
-"""Scheduled backups that are missing, old or have failed, and changes that aren't copied.
+"""Scheduled backups that are missing, old or have failed, and changes or images that aren't copied.
 
 The cluster works without them, so these are warnings.
 """
@@ -10,18 +10,35 @@ from collections.abc import Mapping
 from quorate.design.model import Design
 from quorate.live.state import Backups, State
 from quorate.services import database
-from quorate.services.backup_schedule import LOGS_SERVICE, SERVICE
+from quorate.services.backup_schedule import (
+    IMAGES_RESULT,
+    IMAGES_SERVICE,
+    LOGS_RESULT,
+    LOGS_SERVICE,
+    RESULT,
+    SERVICE,
+    VERIFIED_RESULT,
+)
 
 LATE = 2
 """A backup is old after so many intervals: at least one was missed."""
 UNCOPIED = 300
 """Seconds after which changes should long have been copied. They are copied every minute, but a failover takes time."""
+UNCOPIED_IMAGES = 2 * 3600
+"""The same for images, which may be large."""
+RESULTS = {SERVICE: (RESULT, VERIFIED_RESULT), LOGS_SERVICE: (LOGS_RESULT,), IMAGES_SERVICE: (IMAGES_RESULT,)}
+"""By systemd unit: the files with its results."""
 
 
 def hosts(design: Design) -> tuple[str, ...]:
     """The hosts with a schedule."""
     service = design.services.get(database.NAME)
     return service.hosts if service and service.backup_every else ()
+
+
+def results(design: Design, host: str) -> frozenset[str]:
+    """The files in which a host records its last attempts."""
+    return frozenset(path for unit in design.hosts[host].units for path in RESULTS.get(unit.name, ()))
 
 
 def read(texts: Mapping[str, Mapping[str, str]], path: str) -> dict[str, Backups]:
@@ -43,23 +60,30 @@ def warnings(design: Design, state: State, now: float) -> list[str]:
     found = []
     if reason := _failure(state.backups, SERVICE):
         found.append(f"The last backup of the database has failed {reason}")
-    latest = _latest(state.backups)
-    copied = max(latest, _latest(state.changes))
-    if latest and state.changes and now - copied > UNCOPIED:
+    if reason := _failure(state.verifications, SERVICE):
+        found.append(f"The last verification of a backup has failed {reason}")
+    if reason := _failure(state.image_copies, IMAGES_SERVICE):
+        found.append(f"The last backup of new images has failed {reason}")
+    made = latest(state.backups)
+    copied = max(made, latest(state.changes))
+    if made and state.changes and now - copied > UNCOPIED:
         minutes, reason = (now - copied) / 60, _failure(state.changes, LOGS_SERVICE)
         what = f"The changes of the database in the last {minutes:.0f} min aren't copied to the backups."
         found.append(f"{what} That has failed {reason}" if reason else what)
-    if not latest:
+    if (images := latest(state.image_copies)) and now - images > UNCOPIED_IMAGES:
+        found.append(f"The images of the last {(now - images) / 3600:.0f} h aren't copied to the backups.")
+    if not made:
         found.append("There is no backup of the database yet. The first one begins within five minutes after a start.")
-    elif now - latest > LATE * every:
-        hours = (now - latest) / 3600
+    elif now - made > LATE * every:
+        hours = (now - made) / 3600
         found.append(
             f"The latest backup of the database is {hours:.0f} h old, but should be made every {every / 3600:g} h."
         )
     return found
 
 
-def _latest(known: Mapping[str, Backups]) -> float:
+def latest(known: Mapping[str, Backups]) -> float:
+    """The latest success on any host. 0: there is none."""
     return max((each.latest for each in known.values()), default=0)
 
 

@@ -12,7 +12,7 @@ from quorate.live import backups
 from quorate.live.copies import lone_writers
 from quorate.live.state import NodeState, Replica, ResourceState, State
 from quorate.services import database, messaging
-from quorate.services.backup_schedule import LOGS_RESULT, RESULT
+from quorate.services.backup_schedule import IMAGES_RESULT, LOGS_RESULT, RESULT, VERIFIED_RESULT
 from quorate.services.links import DEAD, PREFIX
 from quorate.services.parts import AttributeRule, Primitive
 
@@ -41,7 +41,7 @@ def requests(design: Design) -> dict[str, Request]:
             broker=brokers.get(name, ""),
             galera=routed.servers.get(name, "") if routed else "",
             router=routed.socket if routed else "",
-            texts=frozenset({RESULT, LOGS_RESULT} if name in backups.hosts(design) else ()),
+            texts=backups.results(design, name),
         )
         for name in design.hosts
     }
@@ -68,7 +68,7 @@ def interpret(answers: Mapping[str, HostState | HostError], design: Design) -> S
         ResourceState(each.id, each.node, each.role, each.failed or each.blocked, each.disabled)
         for each in known.instances
     )
-    texts = {name: states[name].texts for name in backups.hosts(design) if name in states}
+    texts = {name: answer.texts for name, answer in states.items()}
     active = {name: _started_on(service.active_resource, resources) for name, service in design.services.items()}
     if routed := _routed(design):
         active[routed.name] = _routed_to(routed, states, known)
@@ -95,6 +95,8 @@ def interpret(answers: Mapping[str, HostState | HostError], design: Design) -> S
         brokers={name: answer.members for name, answer in states.items() if answer.members},
         backups=backups.read(texts, RESULT),
         changes=backups.read(texts, LOGS_RESULT),
+        verifications=backups.read(texts, VERIFIED_RESULT),
+        image_copies=backups.read(texts, IMAGES_RESULT),
         servers={name: answer.galera for name, answer in states.items() if answer.galera},
         starting={
             name: units for name in design.hosts if name in states and (units := _starting_units(states[name], design))

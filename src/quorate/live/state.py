@@ -65,10 +65,10 @@ class ResourceState:
 
 @dataclass(frozen=True)
 class Backups:
-    """What a host knows about scheduled backups, or about the copied changes since then."""
+    """What a host knows about one job of the schedule: backups, verifications, or copies of changes or images."""
 
     latest: float
-    """When the latest backup was made, or until when all changes are copied. Seconds since 1970; 0: there is none."""
+    """When the latest backup was made or verified, or until when all is copied. Seconds since 1970; 0: never."""
     tried: float
     """When the host has last tried that, or asked the target."""
     problem: str
@@ -125,6 +125,10 @@ class State:
     """By host of the database: its last attempt to make a scheduled backup."""
     changes: Mapping[str, Backups] = field(default_factory=dict)
     """By host of the database: its last attempt to copy the changes since the latest backup."""
+    verifications: Mapping[str, Backups] = field(default_factory=dict)
+    """By host of the database: its last attempt to verify a scheduled backup."""
+    image_copies: Mapping[str, Backups] = field(default_factory=dict)
+    """By host of the images: its last attempt to copy new ones to the backups."""
 
     def started(self, id_: str) -> tuple[str, ...]:
         """The nodes on which a resource, or an instance of it, is started or promoted."""

@@ -37,7 +37,10 @@ ipmitool.sh     runs ipmitool with a password from a file
 scheduled_backup
                 makes a backup of the database if one is due
 scheduled_logs  copies the latest changes of the database into the folder of the latest backup
-schedule        what both share: the configuration, the target and the results
+scheduled_images
+                copies new images to the backups
+verification    restores a scheduled backup each week, as a test
+schedule        what these share: the configuration, the target and the results
 turns           which server of a Galera cluster works for them
 
 Programs that are sent to a node for one run:

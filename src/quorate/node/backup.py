@@ -12,6 +12,7 @@ While commits are blocked, a second session opens a transaction. It sees exactly
 counts the rows of all tables. If that session is too late, the answer has no counts.
 
 The request is one line of JSON on stdin: the server's `socket`, the public `key`, and `patience` in seconds.
+`more_keys` may have public keys of others that are to decrypt the copy.
 """
 
 from __future__ import annotations
@@ -177,21 +178,22 @@ def main() -> None:
     try:
         if missing := [program for program in PROGRAMS if not shutil.which(program)]:
             raise Failed(f"not installed: {' '.join(missing)}")
-        answer = copy(request["socket"], request["key"], Sender(request["patience"]))
+        keys = (request["key"], *request.get("more_keys", ()))
+        answer = copy(request["socket"], keys, Sender(request["patience"]))
     except (Failed, OSError) as error:
         print(error, file=sys.stderr, flush=True)
         os._exit(1)  # a thread may still wait for the receiver
     print(json.dumps(answer), file=sys.stderr, flush=True)
 
 
-def copy(socket: str, key: str, sender: Sender) -> dict[str, Any]:
+def copy(socket: str, keys: Sequence[str], sender: Sender) -> dict[str, Any]:
     """Copies the whole server."""
     counter = Counter(socket)
     ((folder, version, logs),) = counter.ask("SELECT @@datadir, @@version, COALESCE(@@log_bin_basename, '')")
     run_when_idle([os.getpid()], True)  # and with it the programs that it starts
     source = begin(socket, folder)
     pack = subprocess.Popen(("zstd", "--quiet", "-3"), stdin=source.stdout, stdout=subprocess.PIPE)
-    seal = subprocess.Popen(("age", "--recipient", key), stdin=pack.stdout, stdout=subprocess.PIPE)
+    seal = subprocess.Popen(("age", *(f"--recipient={key}" for key in keys)), stdin=pack.stdout, stdout=subprocess.PIPE)
     assert source.stdout and source.stderr and pack.stdout and seal.stdout
     source.stdout.close()
     pack.stdout.close()

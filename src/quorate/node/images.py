@@ -14,6 +14,7 @@ is one line of JSON. `do` is one of:
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import json
 import os
 import re
@@ -24,7 +25,7 @@ import threading
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
     from typing import Any
 
 STDIN: Any = sys.stdin.buffer
@@ -33,6 +34,12 @@ PIECE = 1 << 20
 NAME = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 """An image has its ID as its name. Glance has no other files in the folder that matter."""
 POLITE = ("nice", "-n", "10")
+LIST, SCHEDULED_LIST = "images.json", "images-scheduled.json"
+"""In the folder of a backup: the lists by `quorate backup` and by the schedule. Neither replaces that of the other."""
+SUFFIX = ".images"
+"""The folder with the images of a cluster is called `CLUSTER.images`. No cluster's name has a dot."""
+LONGEST_BACKUP = 7
+"""Days for which a backup without a list of images may still be running."""
 
 
 class Failed(Exception):
@@ -57,19 +64,34 @@ def list_(folder: str, mount: str, _request: dict[str, Any]) -> dict[str, tuple[
         return None
     if not os.path.isdir(folder):
         return {}  # Glance creates it with the first image
+    found = {}
     with os.scandir(folder) as entries:
-        files = [each for each in entries if NAME.fullmatch(each.name) and each.is_file(follow_symlinks=False)]
-        return {each.name: (each.stat().st_size, each.stat().st_mtime_ns) for each in files}
+        for each in entries:
+            if NAME.fullmatch(each.name) and each.is_file(follow_symlinks=False):
+                with contextlib.suppress(FileNotFoundError):  # it has been deleted meanwhile
+                    found[each.name] = (each.stat().st_size, each.stat().st_mtime_ns)
+    return found
 
 
-def send(folder: str, mount: str, request: dict[str, Any]) -> dict[str, int]:
-    """Sends an image, and returns its size."""
+def send(folder: str, mount: str, request: dict[str, Any]) -> dict[str, Any]:
+    """Sends an image. Returns the size of the `image`, and the `size` and checksum of what was sent."""
     become_owner(mount)
-    with open(f"{folder}/{request['name']}", "rb") as file:
-        done = subprocess.run((*POLITE, "age", "--recipient", request["key"]), stdin=file, stderr=subprocess.PIPE)
-        if done.returncode:
-            raise Failed(f"age: {done.stderr.decode(errors='replace').strip()}")
-        return {"size": file.tell()}  # age has moved the position that both share
+    size, hash_ = 0, hashlib.sha256()
+    command, pipe = (*POLITE, "age", "--recipient", request["key"]), subprocess.PIPE
+    with (
+        open(f"{folder}/{request['name']}", "rb") as file,
+        subprocess.Popen(command, stdin=file, stdout=pipe, stderr=pipe) as seal,
+    ):
+        assert seal.stdout and seal.stderr
+        while piece := seal.stdout.read(PIECE):
+            size += sys.stdout.buffer.write(piece)
+            hash_.update(piece)
+        sys.stdout.buffer.flush()
+        reason = seal.stderr.read().decode(errors="replace").strip()
+        if seal.wait():
+            raise Failed(f"age: {reason}")
+        # age has moved the position that both share
+        return {"image": file.tell(), "size": size, "sha256": hash_.hexdigest()}
 
 
 def receive(folder: str, mount: str, request: dict[str, Any]) -> dict[str, int]:
@@ -89,6 +111,7 @@ def receive(folder: str, mount: str, request: dict[str, Any]) -> dict[str, int]:
             if (size := file.tell()) != need:
                 raise Failed(f"the image has {size} bytes instead of {need}")
             os.fchmod(file.fileno(), 0o640)
+            os.utime(file.fileno(), ns=(request["time"], request["time"]))  # so the next backup recognises its copy
             os.fsync(file.fileno())
             os.replace(partial, f"{folder}/{request['name']}")
         except BaseException:
@@ -122,6 +145,16 @@ def feed(program: Any) -> None:
     with contextlib.suppress(BrokenPipeError), program:
         while piece := STDIN.read1(PIECE):
             program.write(piece)
+
+
+def file_name(name: str, time: int, copy: str) -> str:
+    """The name of an image's copy in a target."""
+    return f"{name}.{time}.{copy}.age" if copy else f"{name}.{time}.age"
+
+
+def newest(lists: Iterable[dict[str, dict[str, Any]]]) -> dict[str, dict[str, Any]]:
+    """Joins lists of copies. One of them may have an image that was still being uploaded."""
+    return dict(sorted((item for each in lists for item in each.items()), key=lambda item: item[1]["time"]))
 
 
 def become_owner(mount: str) -> None:

@@ -12,6 +12,7 @@ import hmac
 import json
 import math
 import os
+import select
 import subprocess
 import sys
 import tempfile
@@ -35,7 +36,7 @@ LAST_PART = 900
 LARGE = 1 << 20
 """Bytes that need no more time than a question."""
 NAME = "%Y%m%dT%H%M%SZ"
-DESCRIPTION = "backup.json"
+DATA, DESCRIPTION = "database.age", "backup.json"
 FORMAT = 1
 
 
@@ -45,13 +46,14 @@ class Schedule:
     Args:
         folder: has the configuration and the keys.
         patience: seconds for an answer of the target.
+        name: the file with the configuration.
     """
 
-    def __init__(self, folder: str, patience: float = LAST_PART) -> None:
-        with open(os.path.join(folder, "schedule.json"), encoding="utf-8") as file:
+    def __init__(self, folder: str, patience: float = LAST_PART, name: str = "schedule.json") -> None:
+        with open(os.path.join(folder, name), encoding="utf-8") as file:
             self.settings: dict[str, Any] = json.load(file)
         self.folder, self.patience = folder, patience
-        self.socket: str = self.settings["socket"]
+        self.socket: str = self.settings.get("socket", "")  # that of the database
         self.key, self.signing = self.text("public-key"), self.text("signing-key")
         options = {
             **self.settings["options"],
@@ -100,6 +102,30 @@ class Schedule:
         """The names of all backups, oldest first, incomplete ones included. One from the future would hide others."""
         found = self.ask("lsf", "--dirs-only", self.at()).decode().splitlines()
         return sorted(name for name in (line.rstrip("/") for line in found) if moment(name) <= time.time())
+
+    def complete(self) -> list[str]:
+        """The names of all complete backups, oldest first. One from the future would prevent all others."""
+        found = self.ask("lsf", "--recursive", "--files-only", f"--include=/*/{DESCRIPTION}", self.at())
+        names = (line.partition("/")[0] for line in found.decode().splitlines())
+        return sorted(name for name in names if moment(name) <= time.time())
+
+    def pieces(self, path: str) -> Iterator[bytes]:
+        """The content of a large file."""
+        pipe = subprocess.PIPE
+        with subprocess.Popen((*rclone.COMMAND, "cat", path), stdout=pipe, stderr=pipe, env=self.environment) as sender:
+            assert sender.stdout and sender.stderr
+            try:
+                while select.select([sender.stdout], [], [], self.patience)[0]:
+                    if not (piece := os.read(sender.stdout.fileno(), LARGE)):
+                        break
+                    yield piece
+                else:
+                    raise self.stalled()
+                messages = sender.stderr.read()
+                if sender.wait():
+                    raise backup.Failed(f"the target can't be used: {rclone.reason(messages)}")
+            finally:
+                sender.kill()
 
     def texts(self, name: str, *files: str) -> dict[str, bytes]:
         """Those of these small files that a backup has."""

@@ -7,7 +7,7 @@ The request is one line of JSON on stdin. The answer is one line of JSON on stdo
     clear     stop the second server and delete its data
     unpack    write the data of a backup, which follows the request, compressed and encrypted
     start     make the data consistent, and start the server
-    check     check all tables, and count their rows
+    check     check all tables, count their rows, and compare the numbers with `rows`
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ import time
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable, Iterable, Mapping
     from typing import IO, Any
 
 STDIN: Any = sys.stdin.buffer
@@ -117,8 +117,8 @@ def is_zombie(number: int) -> bool:
         return True
 
 
-def unpack(scratch: Scratch, request: dict[str, Any]) -> None:
-    """Writes the data files."""
+def unpack(scratch: Scratch, request: dict[str, Any], pieces: Iterable[bytes] | None = None) -> None:
+    """Writes the data files, by default from the rest of stdin."""
     if missing := [program for program in ("mariadb-backup", "mbstream", "zstd", "age") if not shutil.which(program)]:
         raise Failed(f"not installed: {' '.join(missing)}")
     clear(scratch, request)
@@ -137,10 +137,13 @@ def unpack(scratch: Scratch, request: dict[str, Any]) -> None:
     assert write.stdin and write.stderr
     opener = Opener(request["key"], write.stdin)
     write.stdin.close()
-    while (piece := STDIN.read1(PIECE)) and opener.write(piece):
-        pass
-    messages = opener.close()
-    text = write.stderr.read().decode(errors="replace").strip()
+    try:
+        for piece in pieces or iter(lambda: STDIN.read1(PIECE), b""):
+            if not opener.write(piece):
+                break
+    finally:
+        messages = opener.close()
+        text = write.stderr.read().decode(errors="replace").strip()
     if write.wait():
         messages.insert(0, f"mbstream: {text or f'status {write.returncode}'}")
     if messages:
@@ -217,14 +220,22 @@ def start(scratch: Scratch, _request: dict[str, Any]) -> None:
         time.sleep(0.1)
 
 
-def check(scratch: Scratch, _request: dict[str, Any]) -> dict[str, Any]:
-    """Checks all tables. Names those with errors."""
+def check(scratch: Scratch, request: dict[str, Any]) -> dict[str, Any]:
+    """Checks all tables. Names those with errors, or with other numbers of rows than at the time of the backup."""
     command = ("mariadb-check", *client(scratch.socket)[1:], "--all-databases", "--check", "--silent")
     done = subprocess.run(command, capture_output=True, encoding="utf-8", errors="replace")
     if done.returncode:
         raise Failed(done.stderr.strip() or done.stdout.strip())
     bad = [line for line in done.stdout.splitlines() if not line.lower().startswith(("note", "status"))]
-    return {"bad": bad[:SHOWN], "rows": rows_of(scratch.socket, databases(scratch.socket))}
+    found = rows_of(scratch.socket, databases(scratch.socket))
+    for database, tables in (request["rows"] or {}).items():
+        for table, expected in tables.items():
+            rows = found.get(database, {}).get(table)
+            if rows is None:
+                bad.append(f"{database}.{table} is missing")
+            elif rows != expected:
+                bad.append(f"{database}.{table} has {rows} rows instead of {expected}")
+    return {"bad": bad[:SHOWN], "rows": found}
 
 
 def databases(socket: str) -> list[str]:

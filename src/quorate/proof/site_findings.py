@@ -1,4 +1,4 @@
-"""Findings about a site's networks and backups, from its cluster file, and from the last verification of a backup."""
+"""Findings about a site's networks and backups, from its cluster file, and from the results in its state folder."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -15,7 +15,7 @@ DATABASE: Path = ("services", "database")
 Check = Callable[[Cluster, str], Iterator[tuple[Path, str]]]
 
 
-def shared_network(cluster: Cluster, _unverified: str) -> Iterator[tuple[Path, str]]:
+def shared_network(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
     """API clients have a network of their own.
 
     Only files with a `facility` and the addresses of all BMCs are examined, as others may describe a lab. Clients on
@@ -31,7 +31,7 @@ def shared_network(cluster: Cluster, _unverified: str) -> Iterator[tuple[Path, s
                 yield ("networks", network.name), f"API clients share {network.name} with the cluster's own traffic"
 
 
-def no_backup(cluster: Cluster, _unverified: str) -> Iterator[tuple[Path, str]]:
+def no_backup(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
     """A site's cluster file says where the database's backups are stored.
 
     Only files with a `facility` and the addresses of all BMCs are examined, as others may describe a lab. Replication
@@ -45,7 +45,7 @@ def no_backup(cluster: Cluster, _unverified: str) -> Iterator[tuple[Path, str]]:
         yield DATABASE, "the database has no backup"
 
 
-def backup_inside(cluster: Cluster, _unverified: str) -> Iterator[tuple[Path, str]]:
+def backup_inside(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
     """Backups are stored outside the cluster.
 
     Whatever destroys the nodes, or an attacker who controls them, also destroys the backups.
@@ -67,11 +67,24 @@ def backup_unverified(cluster: Cluster, unverified: str) -> Iterator[tuple[Path,
     Only a restored backup is known to be good. The state folder has the result of the last verification. Without a key
     of backups there, this isn't examined.
 
-    Fix: Run `quorate backup verify`, each week with cron. If it fails, make a new backup with `quorate backup`.
+    Fix: With a schedule, run `quorate status`: it fetches the result of the nodes' weekly verification. Otherwise run
+    `quorate backup verify`, each week with cron. If it fails, make a new backup with `quorate backup`.
     """
     database = cluster.services.database
     if database and database.backup and unverified:
         yield (*DATABASE, "backup"), unverified
+
+
+def backup_failing(_cluster: Cluster, failing: str) -> Iterator[tuple[Path, str]]:
+    """The last backup has succeeded, and is recent.
+
+    What was written since the last copy is lost with the hosts. The state folder has the result of the last
+    `quorate backup`, which may be a week old. With a schedule, it has the warnings of the last `quorate status`.
+
+    Fix: Remove the cause. Then run `quorate backup`; with a schedule, run `quorate status` after the next backup.
+    """
+    if failing:
+        yield (*DATABASE, "backup"), failing
 
 
 SITE_RULES: dict[str, tuple[Rule, Check]] = {
@@ -81,17 +94,19 @@ SITE_RULES: dict[str, tuple[Rule, Check]] = {
         ("no-backup", "backup", no_backup),
         ("backup-inside", "backup", backup_inside),
         ("backup-unverified", "backup", backup_unverified),
+        ("backup-failing", "backup", backup_failing),
     )
 }
 
 
-def findings(file: Loaded, source: str, unverified: str = "") -> list[Finding]:
+def findings(file: Loaded, source: str, unverified: str = "", failing: str = "") -> list[Finding]:
     """All findings.
 
     Args:
         file: the cluster file.
         source: its name.
         unverified: why no backup is known to be good. Empty if one is, or if nothing is known.
+        failing: likewise, why there is no recent backup.
     """
     cluster = file.cluster
     bmcs = (file.origins["nodes", name, "bmc", "ipmi"] for name in cluster.nodes)
@@ -100,6 +115,6 @@ def findings(file: Loaded, source: str, unverified: str = "") -> list[Finding]:
         Finding(rule.code, rule.severity, rule.subject, spot, what, rule.why, rule.fix)
         for rule, check in SITE_RULES.values()
         if is_site or check not in (shared_network, no_backup)
-        for path, what in check(cluster, unverified)
+        for path, what in check(cluster, failing if check is backup_failing else unverified)
         for spot in (Spot(source, file.line(path), str(path[1])),)
     ]

@@ -23,6 +23,7 @@ from dataclasses import replace
 from quorate import node
 from quorate.cluster.model import Cluster, Image, Use
 from quorate.services import database, external_stores, openstack
+from quorate.services.backup_schedule import image_schedule
 from quorate.services.only_on import only_on
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.oslo import Own
@@ -116,7 +117,8 @@ def blueprint(image: Image, cluster: Cluster) -> Part:
             service = replace(service, volume_resources=(f"{filesystem_id(NAME)}-clone",))
         case _:
             storage = Part()
-    return join([storage, openstack.blueprint(service, image.on, cluster)])
+    saved = image_schedule(cluster, image.on, MOUNT) if TYPES[image.store.kind] == "file" else Part()
+    return join([storage, openstack.blueprint(service, image.on, cluster), saved])
 
 
 def volume(image: Image, cluster: Cluster) -> Volume:

@@ -124,7 +124,7 @@ def test_a_list_of_an_earlier_release(sshd: Sshd, folder: Path, target: Target, 
     """Its files have no random part in their names."""
     asyncio.run(saved(sshd, folder, target, key, "1"))
     path = target.folder / "lab/1/images.json"
-    content = unseal(path.read_bytes(), key, "")
+    content = unseal(path.read_bytes(), key, "", by_schedule=True)
     for name, image in content["images"].items():
         path_of = target.folder / f"lab.images/{name}.{image['time']}"
         Path(f"{path_of}.{image.pop('copy')}.age").rename(f"{path_of}.age")

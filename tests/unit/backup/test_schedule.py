@@ -1,6 +1,7 @@
 """Scheduled backups: the program of the nodes with its real files, a running MariaDB and an SSH server."""
 
 import asyncio
+import getpass
 import json
 import shutil
 import subprocess
@@ -38,13 +39,14 @@ class Node:
                 path = self.path(file.path)
                 path.parent.mkdir(parents=True, exist_ok=True)
                 path.write_bytes(write(host, file, site.secret).content)
-        self.set(socket=str(socket))
+        self.scratch = socket.with_name(f"weekly-{host}")  # a socket's path must be short
+        self.set(socket=str(socket), scratch={"folder": str(self.scratch), "user": getpass.getuser()})
 
     def path(self, path: str) -> Path:
         return self.folder / path.removeprefix("/")
 
-    def set(self, **settings: object) -> None:
-        file = self.path(f"{FOLDER}/schedule.json")
+    def set(self, name: str = "schedule", **settings: object) -> None:
+        file = self.path(f"{FOLDER}/{name}.json")
         file.write_text(json.dumps(json.loads(file.read_text()) | settings))
 
     def tick(self, program: str = "scheduled_backup", result: str = RESULT) -> str:

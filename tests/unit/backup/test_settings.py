@@ -70,3 +70,21 @@ def test_a_foreign_or_changed_archive_is_refused(site: tuple[Path, Path], target
     with pytest.raises(Unusable, match="changed or damaged"):
         asyncio.run(settings.restore(target, "atlas/one", tmp_path / "new", key))
     assert not (tmp_path / "new").exists()
+
+
+def test_a_scheduled_backup_has_the_settings_of_the_last_change(site: tuple[Path, Path], target: Target) -> None:
+    for path in ("atlas.settings/1", "atlas/3", "atlas.settings/5"):
+        asyncio.run(settings.save(target, path, *site, {}, age.new()))
+    found = [asyncio.run(settings.latest(target, "atlas", until)) for until in ("2", "3", "4", "")]
+    assert found == ["atlas.settings/1", "atlas/3", "atlas/3", "atlas.settings/5"]
+
+
+def test_the_fingerprint_follows_what_a_new_machine_needs(site: tuple[Path, Path]) -> None:
+    file, folder = site
+    seen = {settings.fingerprint(file, folder, {})}
+    (folder / "backup-verified.json").touch()
+    assert settings.fingerprint(file, folder, {}) in seen
+    for path in (file, folder / "secrets/sql-keystone", folder / "tls/ca.pem"):
+        path.write_text("new")
+        seen.add(settings.fingerprint(file, folder, {}))
+    assert len({*seen, settings.fingerprint(file, folder, {"policy.yaml": b""})}) == 5
