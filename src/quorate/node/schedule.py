@@ -209,6 +209,14 @@ def read(path: str) -> dict[str, Any]:
         return {}
 
 
+def save(path: str, content: Mapping[str, object]) -> None:
+    """Replaces a result."""
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(f"{path}.new", "w", encoding="utf-8") as file:
+        json.dump(content, file)
+    os.replace(f"{path}.new", path)
+
+
 @contextlib.contextmanager
 def recorded(path: str, known: dict[str, Any]) -> Iterator[None]:
     """Writes the result of an attempt. After a failure, it has the reason, and the program ends with status 1."""
@@ -219,9 +227,6 @@ def recorded(path: str, known: dict[str, Any]) -> Iterator[None]:
         reason = str(error) or type(error).__name__
         known["problem"] = reason.splitlines()[-1]
         print(reason, file=sys.stderr)
-    os.makedirs(os.path.dirname(path), exist_ok=True)
-    with open(f"{path}.new", "w", encoding="utf-8") as file:
-        json.dump(known, file)
-    os.replace(f"{path}.new", path)
+    save(path, known)
     if known["problem"]:
         sys.exit(1)

@@ -25,7 +25,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 
     from quorate.node import backup, images
     from quorate.node.rclone import PARTIAL
-    from quorate.node.schedule import Schedule, read, recorded
+    from quorate.node.schedule import Schedule, read, recorded, save
 
     Copies = dict[str, dict[str, Any]]
     """By image ID: the fields of `quorate.backup.images.Stored`."""
@@ -33,7 +33,7 @@ else:  # in the same folder
     import backup
     import images
     from rclone import PARTIAL
-    from schedule import Schedule, read, recorded
+    from schedule import Schedule, read, recorded, save
 
 PATIENCE = 300
 """Seconds for an answer of the target."""
@@ -50,14 +50,16 @@ def main(folder: str, result: str) -> None:
     schedule, known = Schedule(folder, PATIENCE, "images.json"), read(result)
     if not os.path.ismount(schedule.settings["images"]["mount"]):
         return
+    seen = f"{result}.seen"  # too large for the result
     is_recent = not known.get("problem") and 0 <= time.time() - known.get("latest", 0) < RECHECK
     with recorded(result, known), locked(**schedule.settings["images"]) as is_alone:
         now, current = time.time(), settled(schedule)
-        if not is_alone or (is_recent and current == known["images"]):
+        if not is_alone or (is_recent and current == read(seen)):
             return
         if names := schedule.complete():
-            copy(schedule, names, current, known.get("images", ()))
-            known |= {"latest": now, "images": current}
+            copy(schedule, names, current, read(seen))
+            save(seen, current)
+            known["latest"] = now
             if schedule.settings["keep"] and known.get("pruned") != names[-1]:
                 prune(schedule)
                 known["pruned"] = names[-1]
