@@ -60,7 +60,7 @@ def plan(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None
         if planned
         else "No changes needed: all hosts match the cluster file."
     )
-    _warn(prospect.notices)
+    _warn((*prospect.notices, *compute_nodes.notices))
     _warn(_failures(compute_nodes.failures))
 
 
@@ -119,6 +119,7 @@ def converge(site: Site, shown: Progress | None = None) -> Outcome:
             outcome.maintenance = tuple(planned(site.design, state))
             of_compute_nodes = await _compute_nodes(site, hosts).apply(shown)
             outcome.done += of_compute_nodes.done
+            outcome.notices += of_compute_nodes.notices
             outcome.compute_failures = of_compute_nodes.failures
             return outcome
 

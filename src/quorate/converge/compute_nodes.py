@@ -8,12 +8,13 @@ nova-compute registers itself. But the scheduler starts servers only on hosts in
 """
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate.cluster.model import Cluster
-from quorate.converge import locks, obstacles
+from quorate.converge import hypervisors, locks, obstacles
 from quorate.converge.apply import StepFailed, run
 from quorate.converge.databases import HYPERVISORS, sql_state, why_no_sql
 from quorate.converge.files import in_transfers, write
@@ -110,6 +111,8 @@ class Result:
     """The steps that ran, with their duration in seconds. For a plan, the steps that are due."""
     failures: dict[str, QuorateError] = field(default_factory=dict)
     """By compute node: why it isn't ready."""
+    notices: list[str] = field(default_factory=list)
+    """Warnings for the operator."""
 
 
 class ComputeNodes:
@@ -118,16 +121,21 @@ class ComputeNodes:
     def __init__(self, cluster: Cluster, design: Design, secret: Callable[[str], bytes], hosts: Hosts) -> None:
         self._cluster, self._design, self._hosts = cluster, design, hosts
         self._steps = {name: steps(host, secret) for name, host in design.compute_hosts.items()}
-        self._requests = {name: obstacles.links(cluster, host) for name, host in cluster.compute_nodes.items()}
+        self._requests = {
+            name: obstacles.links(cluster, host) | hypervisors.REQUEST for name, host in cluster.compute_nodes.items()
+        }
         for name, request in (each for own in self._steps.values() for step in own for each in step.requests().items()):
             self._requests[name] |= request
 
     async def plan(self) -> Result:
         """The changes that `apply` would make. Changes nothing."""
         found: dict[str, list[Planned]] = {}
+        notices: list[str] = []
 
         async def one(name: str) -> None:
-            found[name] = foreseen(self._steps[name], {name: await self._inspect(name)})[0]
+            state = await self._inspect(name)
+            found[name] = foreseen(self._steps[name], {name: state})[0]
+            notices.extend(hypervisors.notices(state))
 
         failures = await self._each(one)
         planned = [each for name in self._steps for each in found.get(name, ())]
@@ -135,7 +143,7 @@ class ComputeNodes:
             step = registration(self._design, found)
             if why := step.differs(await _lists(self._hosts, step)):
                 planned.append(Planned(step, why))
-        return Result([(each, 0.0) for each in planned], failures)
+        return Result([(each, 0.0) for each in planned], failures, sorted(notices))
 
     async def apply(self, progress: Progress) -> Result:
         """Makes all changes that are due. Raises nothing for a compute node that fails: it is in the result."""
@@ -146,6 +154,7 @@ class ComputeNodes:
 
             async def one(name: str) -> None:
                 state = await self._inspect(name)
+                result.notices += hypervisors.notices(state)
                 for phase in Phase:
                     if due := differing(self._steps[name], {name: state}, phase):
                         for change, steps in in_transfers(due):
@@ -183,8 +192,11 @@ class ComputeNodes:
 
     async def _inspect(self, name: str, *, changed: bool = False) -> HostState:
         """Raises HostError, and Obstructed if an operator must solve a problem first."""
+        asked = time.time()
         state = await inspect_host(self._hosts, name, self._requests[name])
-        if found := obstacles.of_compute_node(self._cluster, self._design, state):
+        found = obstacles.of_compute_node(self._cluster, self._design, state)
+        found += hypervisors.obstacles(self._cluster.name, state, asked, time.time())
+        if found:
             raise Obstructed(found, changed=changed)
         return state
 

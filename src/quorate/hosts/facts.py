@@ -52,6 +52,7 @@ class Request:
     router: str = ""
     volume_group: str = ""
     pending: str = ""
+    folders: frozenset[str] = frozenset()
 
     def __or__(self, other: Self) -> "Request":
         """Both requests in one."""
@@ -342,3 +343,7 @@ class HostState:
     """By service and account, whether the log-in works; missing without an answer. A text: the user whose program has
     the service's port, and got no password.
     """
+    folders: Mapping[str, list[str]] = field(default_factory=dict)
+    """The names in each folder."""
+    time: float = field(default=0.0, compare=False)
+    """The host's clock, in seconds since 1970."""

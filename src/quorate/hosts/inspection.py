@@ -113,6 +113,8 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         },
         keys={path: _keys(found) if found else None for path, found in answer.get("keys", {}).items()},
         mounted=answer.get("mounted", {}),
+        time=answer.get("time", 0.0),
+        folders=answer.get("folders", {}),
         texts=answer.get("texts", {}),
         members=tuple(sorted(answer.get("members", ()))),
         streams=tuple(answer.get("streams", ())),

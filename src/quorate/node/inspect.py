@@ -21,6 +21,7 @@ Request, each key optional:
     revisions: folders with revision files of Alembic or Django
     keys: folders with numbered keys. The answer has their hashes
     mountpoints: folders where a file system should be mounted
+    folders: folders, for the names in them
     texts: small files without secrets
     broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster and its streams
     galera: ADDRESS:PORT of `galera_state`, for the state of this host's server
@@ -136,6 +137,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "release": release(),
         "free": disks.free("/", "/usr", "/var"),
         "boot": read("/proc/sys/kernel/random/boot_id").strip(),
+        "time": time.time(),
         "drbd": replication,
         "drbd_hosts": disks.drbd_hosts("/etc/drbd.d"),
         "packages": packages(results["packages"]["stdout"]) if "packages" in results else {},
@@ -160,6 +162,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "mounted": disks.mounted(request.get("mountpoints", ())),
         "numbers": numbers(request["numbers"]) if request.get("numbers") else {},
         "own": files.own(request.get("own", ())),
+        "folders": {path: entries(path) for path in request.get("folders", ())},
         "texts": {path: read(path)[:LARGEST_TEXT] for path in request.get("texts", ()) if os.path.isfile(path)},
     }
     if "links" in results:

@@ -3,12 +3,13 @@
 import asyncio
 import dataclasses
 import hashlib
+import time
 from collections.abc import Mapping, Sequence
 
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge import ComputeNodes, compute_nodes, obstacles
+from quorate.converge import ComputeNodes, compute_nodes, hypervisors, obstacles
 from quorate.converge.compute_nodes import DOWN, UNKNOWN, UNREGISTERED, UP, Result, look
 from quorate.converge.step import Phase
 from quorate.design import work_out
@@ -176,3 +177,37 @@ def test_an_interface_to_a_provider_network_exists_and_has_no_address(found: str
     state = dataclasses.replace(World().states["cmp1"], interfaces={"eno2": found})
     complaints = [each.what for each in obstacles.of_compute_node(cluster, work_out(cluster), state)]
     assert [complaint in each for each in complaints] == ([True] if complaint else [])
+
+
+SERVERS = {hypervisors.DOMAINS: ["networks", "instance-0000002a.xml"]}
+
+
+@pytest.mark.parametrize(
+    ("offset", "folders", "words"),
+    [
+        (-600, {}, "s behind that of this machine"),
+        (600, {}, "s ahead of"),
+        (0, SERVERS, "servers of another cloud (1,"),
+    ],
+)
+def test_an_unfit_host_stays_unchanged(world: World, offset: int, folders: dict, words: str) -> None:
+    Machine(world, "cmp1").change(time=time.time() + offset, folders=folders)
+    Machine(world, "cmp2").change(time=time.time() + 20)
+    for result in (planned(world), apply(world)):
+        assert list(result.failures) == ["cmp1"]
+        assert words in result.failures["cmp1"].what
+    assert (world.states["cmp1"].files, world.states["cmp1"].packages) == ({}, {})
+
+
+def test_own_servers_are_no_obstacle(world: World) -> None:
+    apply(world)
+    Machine(world, "cmp1").change(folders=SERVERS)
+    assert apply(world).failures == {}
+
+
+def test_a_host_without_kvm_works_with_a_warning(world: World) -> None:
+    Machine(world, "cmp1").change(folders={hypervisors.DEVICES: ["tun"]})
+    Machine(world, "cmp2").change(folders={hypervisors.DEVICES: ["kvm", "tun"]})
+    for result in (planned(world), apply(world)):
+        (notice,) = result.notices
+        assert "cmp1 has no KVM" in notice and not result.failures
