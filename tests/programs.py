@@ -14,6 +14,7 @@ PACKAGES = {
     "/usr/lib/python3/dist-packages/eventlet": "python3-eventlet",
     "/usr/lib/python3/dist-packages/oslo_db": "python3-oslo.db",
     "/usr/lib/python3/dist-packages/oslo_log": "python3-oslo.log",
+    "/usr/lib/python3/dist-packages/oslo_service": "python3-oslo.service",
     "/usr/lib/python3/dist-packages/pymysql": "python3-pymysql",
     "/usr/libexec/heartbeat/send_arp": "resource-agents",
     "/usr/lib/uwsgi/plugins/python3_plugin.so": "uwsgi-plugin-python3",

@@ -49,6 +49,17 @@ def test_a_server_and_its_volume_survive_a_power_cut(cloud: Site, node: str) -> 
     assert node == "all" or seen[SERVER] < SILENCE
 
 
+@pytest.mark.parametrize("fault", ["kill", "freeze"])
+@pytest.mark.parametrize(
+    "program",
+    ["ctl1:ovn-ovsdb-server-sb", "ctl1:ovn-northd", "ctl1:nova-conductor", "cmp1:nova-compute", "cmp1:libvirtd"],
+)
+def test_a_program_without_a_resource_is_restarted(cloud: Site, program: str, fault: str) -> None:
+    report = cloud.json("drill", fault, "--on", f"{program}.service", "--probe", "block-storage", "--quick")
+    assert report["lost"] == 0
+    assert _longest(report["services"][SERVER]) < SILENCE
+
+
 def _longest(service: Any) -> float:
     outage = service["clients"]["outage"]
     return float(outage["gap"]["seconds"]) if outage else 0.0

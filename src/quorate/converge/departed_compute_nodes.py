@@ -22,7 +22,7 @@ from quorate.hosts import Host, Hosts
 from quorate.hosts.facts import Request
 from quorate.hosts.inspection import PROGRAM
 from quorate.progress import Say
-from quorate.services import compute, database, hypervisor, openstack, ovn, placement
+from quorate.services import compute, database, hypervisor, openstack, ovn, placement, watchdog
 from quorate.services.chassis import ID_FILE, chassis_id
 from quorate.services.identity import ADMIN_SECRET
 
@@ -184,6 +184,7 @@ async def _require_no_servers(host: Host) -> None:
 
 async def _clean(host: Host, say: Say) -> None:
     """Stops the programs for good, and removes the files. The chassis' ID is last, as it shows whose the host is."""
+    await host.run("systemctl", "disable", "--now", watchdog.UNIT, check=False)  # an earlier release had none
     await host.run("systemctl", "disable", "--now", "--quiet", "--", *hypervisor.OWN_UNITS, timeout=STOP_TIMEOUT)
     found = await host.python(PROGRAM, Request(own=leftovers.PLACES).as_json())
     await leftovers.remove(host, sorted(found["own"]), say)

@@ -74,7 +74,7 @@ def of_compute_node(cluster: Cluster, design: Design, state: HostState) -> list[
 
 
 def _host(design: Design, state: HostState) -> Iterator[Obstacle]:
-    release, wanted = state.release, {**design.hosts, **design.compute_hosts}[state.host]
+    release, wanted = state.release, design.all_hosts[state.host]
     if release.id != "debian" or release.version != RELEASE:
         yield Obstacle(
             state.host,

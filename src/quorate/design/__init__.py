@@ -59,7 +59,7 @@ def _host(name: str, whole: Part, cluster: Cluster) -> HostDesign:
 def secret_names(cluster: Cluster) -> tuple[str, ...]:
     """The names of all secrets in a cluster's files, accounts and keys."""
     design = work_out(cluster)
-    hosts = (*design.hosts.values(), *design.compute_hosts.values())
+    hosts = design.all_hosts.values()
     contents = (piece for host in hosts for file in host.files for piece in file.content)
     names = [
         *(piece.name for piece in contents if isinstance(piece, Secret)),

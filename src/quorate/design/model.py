@@ -62,6 +62,11 @@ class Design:
     """The compute nodes."""
 
     @property
+    def all_hosts(self) -> dict[str, HostDesign]:
+        """The members of the cluster, and the compute nodes."""
+        return {**self.hosts, **self.compute_hosts}
+
+    @property
     def single_services(self) -> dict[str, ServiceDesign]:
         """By systemd unit: the services with one instance, which itself listens at the floating address."""
         units = {each.id: each.parameters.get("unit") for each in self.resources if isinstance(each, Primitive)}

@@ -25,6 +25,8 @@ database_plugin lets OpenStack's services wait for the database
 compute_api     Nova's APIs, loaded once for all their processes
 compute_workers Nova's conductor and scheduler, loaded once for both
 compute_node    nova-compute, which waits until Placement and Identity have a server
+hang_timer      ends a conductor, scheduler or engine that hangs
+watchdog        ends suspended processes of OVN, Open vSwitch and the hypervisor
 shared_memory   lets the processes of an API share the memory of the loaded program
 image_api       Glance, which is active only on the node with its volume
 network_api     Neutron's API, loaded once for all its processes

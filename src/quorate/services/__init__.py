@@ -23,6 +23,7 @@ memcached              the token cache of the API services
 front                  HAProxy, and the floating address of all API services
 plain_servers          API servers that HAProxy still reaches without TLS
 links                  moves services off a node that lost a network
+watchdog               restarts suspended programs that Pacemaker doesn't manage
 
 openstack              the engine for all OpenStack services
 programs               their programs: systemd units, and uWSGI's configuration
@@ -67,6 +68,7 @@ from quorate.services import (
     network,
     orchestration,
     placement,
+    watchdog,
 )
 from quorate.services.parts import Part, join
 
@@ -95,7 +97,9 @@ def parts(cluster: Cluster) -> Iterator[Part]:
     """The parts of all services in the cluster file, in start order, and then the parts that they share."""
     served = tuple(_services(cluster))
     yield from served
-    yield links.blueprint(cluster, join(served).constraints)
+    whole = join(served)
+    yield links.blueprint(cluster, whole.constraints)
+    yield watchdog.blueprint(whole.units)
 
 
 def _services(cluster: Cluster) -> Iterator[Part]:

@@ -19,6 +19,7 @@ from quorate.services import external_stores, iscsi_targets, openstack
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import Endpoint, Part, join
+from quorate.services.programs import HANG_TIMER
 
 NAME = "block-storage"
 PORT = 8776
@@ -69,7 +70,10 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
                 port=PORT,
             ),
             Program(
-                "scheduler", "cinder-scheduler.service", "cinder-scheduler", command=("/usr/bin/cinder-scheduler",)
+                "scheduler",
+                "cinder-scheduler.service",
+                "cinder-scheduler",
+                command=(HANG_TIMER, "cinder.cmd.scheduler", "cinder-scheduler"),
             ),
             Program(
                 "volume",

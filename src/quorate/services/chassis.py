@@ -22,11 +22,11 @@ SWITCH, CONTROLLER = "openvswitch-switch.service", "ovn-host.service"
 SETTINGS = "quorate-chassis.service"
 UNITS = (
     Unit(SWITCH, enabled=True),
-    Unit("ovsdb-server.service", enabled=False, beside=SWITCH),
-    Unit("ovs-vswitchd.service", enabled=False, beside=SWITCH),
+    Unit("ovsdb-server.service", enabled=False, beside=SWITCH, watched=True),
+    Unit("ovs-vswitchd.service", enabled=False, beside=SWITCH, watched=True),
     Unit(SETTINGS, enabled=True),
     Unit(CONTROLLER, enabled=True),
-    Unit("ovn-controller.service", enabled=False, beside=CONTROLLER),
+    Unit("ovn-controller.service", enabled=False, beside=CONTROLLER, watched=True),
 )
 ID_FILE = "/etc/openvswitch/system-id.conf"
 TUNNELS = 6081

@@ -26,9 +26,9 @@ PROGRAM = "/usr/lib/quorate/compute_node.py"
 """nova-compute, which waits for the controllers."""
 METADATA = "neutron-ovn-metadata-agent.service"
 UNITS = (
-    Unit(LIBVIRT, enabled=True),
-    Unit(COMPUTE, enabled=True),
-    Unit(METADATA, enabled=True),
+    Unit(LIBVIRT, enabled=True, watched=True),
+    Unit(COMPUTE, enabled=True, watched=True),
+    Unit(METADATA, enabled=True, watched=True),
     *initiator.UNITS,
 )
 OWN_UNITS = (COMPUTE, METADATA, CONTROLLER, "ovn-controller.service", chassis.SETTINGS)

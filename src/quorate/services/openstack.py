@@ -48,6 +48,7 @@ from quorate.services.parts import (
     join,
 )
 from quorate.services.programs import (
+    HANG_TIMER,
     INTERVAL,
     INTERVAL_OF_SEVERAL,
     POOL,
@@ -156,6 +157,7 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
         File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini),), restarts=restarts),
         *agent_files("openstack-api"),
         *database_plugin.FILES,
+        *((File(HANG_TIMER, (node.source("hang_timer"),), mode=0o755),) if is_worker else ()),
         File(CA, (Secret("tls-ca"),)),
     )
     shared = File(SHARED_MEMORY, (node.source("shared_memory"),))

@@ -11,6 +11,7 @@ from quorate.services import openstack
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import Account, Endpoint, Part, Secret
+from quorate.services.programs import HANG_TIMER
 
 NAME = "orchestration"
 PORT = 8004
@@ -41,7 +42,7 @@ def blueprint(orchestration: Api, cluster: Cluster) -> Part:
                 "engine",
                 "heat-engine.service",
                 "heat-engine",
-                command=("/usr/bin/heat-engine",),
+                command=(HANG_TIMER, "heat.cmd.engine", "heat-engine"),
                 small_host=openstack.single_process(orchestration, CONFIG, "DEFAULT", "num_engine_workers"),
             ),
         ),

@@ -88,7 +88,10 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
     clients = (*network.on, *chassis_of(cluster))
     units = (
         Unit(CENTRAL, enabled=True),
-        *(Unit(name, enabled=False, beside=CENTRAL) for name in (*(each.unit for each in DATABASES), NORTHD)),
+        *(
+            Unit(name, enabled=False, beside=CENTRAL, watched=True)
+            for name in (*(each.unit for each in DATABASES), NORTHD)
+        ),
     )
     return Part(
         packages=dict.fromkeys(on, ("ovn-central",)),

@@ -60,6 +60,8 @@ class Unit:
     """The unit beside which systemd runs this one: it starts and stops with it, and starts again whenever it ends."""
     restarts_itself: bool = False
     """systemd starts a killed server again, probably before Pacemaker notices."""
+    watched: bool = False
+    """A watchdog kills its suspended processes, and systemd starts it again."""
 
 
 @dataclass(frozen=True)

@@ -42,6 +42,8 @@ SINGLE_THREADED_PROCESSES = 8
 """Processes of a program with one thread per process, on any host."""
 SHARED_MEMORY = "/usr/lib/quorate/shared_memory.py"
 """The path of `quorate.node.shared_memory`."""
+HANG_TIMER = "/usr/lib/quorate/hang_timer.py"
+"""The path of `quorate.node.hang_timer`."""
 THREADS = 16
 """Threads per process. A thread waits for SQL most of the time."""
 RESERVED_THREADS = 2
@@ -233,13 +235,15 @@ def _command(program: Program, ini: str) -> str:
     if program.wsgi:
         return f"ExecStart=/usr/bin/uwsgi-core --ini {ini}"
     command = " ".join(program.command)
-    if not program.small_host:
+    if program.small_host:
+        variables = " ".join(program.small_host)
+        command = f"/bin/sh -c '[ -e {FOURTH_PROCESSOR} ] || export {variables}; exec {command}'"
+    elif program.command[0] != HANG_TIMER:
         return f"ExecStart={command}"
-    variables = " ".join(program.small_host)
     return f"""\
-# The shell's name would be in the journal.
+# The name of the first program would be in the journal.
 SyslogIdentifier={program.unit.removesuffix(".service")}
-ExecStart=/bin/sh -c '[ -e {FOURTH_PROCESSOR} ] || export {variables}; exec {command}'"""
+ExecStart={command}"""
 
 
 def _relations(service: Service, program: Program) -> str:

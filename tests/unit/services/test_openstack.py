@@ -255,7 +255,7 @@ def test_a_program_runs_in_one_process_on_a_small_host(
     """Runs the unit's command with `env` in place of the program."""
     (command,) = re.findall(r"^ExecStart=(.*)$", units_of(name, whole)[unit], re.MULTILINE)
     command = command.replace(FOURTH_PROCESSOR, f"{tmp_path}/4")
-    arguments = shlex.split(re.sub(r"/usr/(lib/quorate/compute_workers.py|bin/heat-engine)", "env", command))
+    arguments = shlex.split(re.sub(r"/usr/lib/quorate/[^']*", "env", command))
 
     def environment() -> list[str]:
         return subprocess.run(arguments, capture_output=True, text=True, check=True, timeout=30).stdout.splitlines()

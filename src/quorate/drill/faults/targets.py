@@ -4,6 +4,7 @@ active:SERVICE                 the active node of a service
 standby:SERVICE                the first other node that can run it
 NODE, NODE,NODE,..., all       one or more nodes, in this order
 NODE:SERVICE, NODE:UNIT        a service, or a systemd unit of the design: `ctl2:haproxy.service`
+COMPUTE-NODE:UNIT              a systemd unit of a compute node: `cmp1:nova-compute.service`
 dc                             Pacemaker's designated controller
 one, minority, half, majority  that many nodes, those with most active services first
 
@@ -85,9 +86,11 @@ def parse(text: str, design: Design) -> Aim:
         return Aim(text, (), text, None)
     if not colon:
         return Aim(text, _nodes(text, design), None, None)
-    if place not in ROLES and place not in design.hosts:
-        raise _unknown(text, place, (*ROLES, *design.hosts), f"`{place}` is neither a node nor `active` or `standby`")
-    units = [unit.name for unit in design.hosts[place].units] if place in design.hosts else []
+    if place not in ROLES and place not in design.all_hosts:
+        raise _unknown(
+            text, place, (*ROLES, *design.all_hosts), f"`{place}` is neither a node nor `active` or `standby`"
+        )
+    units = [unit.name for unit in design.all_hosts[place].units] if place in design.all_hosts else []
     if service not in design.services and service not in units:
         raise _unknown(text, service, (*design.services, *units), f"there is no service `{service}`")
     if place in ROLES:
@@ -146,7 +149,7 @@ def _share(share: str, design: Design, state: State) -> tuple[str, ...]:
 
 def _target(node: str, name: str, units: tuple[str, ...], design: Design) -> Target:
     """A service or unit on a node, with its properties there. Units that the node doesn't have are left out."""
-    there = {unit.name for unit in design.hosts[node].units}
+    there = {unit.name for unit in design.all_hosts[node].units}
     units = tuple(unit for unit in units if unit in there)
     primitives = [each.primitive for each in design.resources]
     moving = {each.parameters["ip"]: each.id for each in primitives if "ip" in each.parameters}
@@ -159,7 +162,9 @@ def _target(node: str, name: str, units: tuple[str, ...], design: Design) -> Tar
         tuple(each.id for each in resources),
         web=bool(resources) and all(each.parameters.get("url") for each in resources),
         configuration=tuple(
-            file.path for file in design.hosts[node].files if set(file.restarts) & {*units} and _is_configuration(file)
+            file.path
+            for file in design.all_hosts[node].files
+            if set(file.restarts) & {*units} and _is_configuration(file)
         ),
         address=address if address in moving else "",
         volume=_volume(name, design),
@@ -187,10 +192,21 @@ def _nodes(text: str, design: Design) -> tuple[str, ...]:
         return tuple(design.hosts)
     names = tuple(dict.fromkeys(text.split(",")))
     for name in names:
+        if name in design.compute_hosts:
+            raise whole_compute_node(text, name)
         if name not in design.hosts:
             roles = [f"{role}:{service}" for service in design.services for role in ROLES]
             raise _unknown(text, name, (*design.hosts, *roles, ALL, DC, *SHARES), f"there is no node `{name}`")
     return names
+
+
+def whole_compute_node(text: str, name: str) -> InputError:
+    """The error for a fault that would break more than a program of a compute node."""
+    return InputError(
+        f"{name} is a compute node, on which drills can only kill or freeze programs",
+        where=f"--on {text}",
+        todo=f"For example: quorate drill kill --on {name}:nova-compute.service",
+    )
 
 
 def _unknown(text: str, word: str, known: Iterable[str], what: str) -> InputError:

@@ -129,7 +129,7 @@ def without_advisory_orders(steps: Sequence[RecoveryStep], design: Design) -> tu
 
 def may_be_unnoticed(drill: Drill, target: Target) -> bool:
     """Whether systemd starts a killed server again before Pacemaker notices its end."""
-    units = (unit for node in target.nodes for unit in drill.design.hosts[node].units if unit.name in target.units)
+    units = (unit for node in target.nodes for unit in drill.design.all_hosts[node].units if unit.name in target.units)
     return drill.fault.failed_operation == ("monitor", ocf.NOT_RUNNING) and any(unit.restarts_itself for unit in units)
 
 

@@ -20,6 +20,8 @@ from quorate.drill.run import detection, guard
 from quorate.drill.run.lasting import observe
 from quorate.drill.run.preparation import PreparedDrill
 from quorate.errors import QuorateError
+from quorate.hosts.facts import Request
+from quorate.hosts.inspection import inspect_host
 from quorate.hosts.waiting import until
 from quorate.live.settling import settle
 from quorate.progress import Progress
@@ -191,6 +193,17 @@ async def _reacted(prepared: PreparedDrill, injected: float) -> bool:
     if drill.fault.nodes_leave:
         state = await live.read(drill.hosts, drill.design)
         return any(not state.nodes[node].online for node in target.nodes)
-    if not target.resources or may_be_unnoticed(drill, target):
+    if not target.resources:
+        return not drill.fault.failed_operation or await _has_restarted(prepared, injected)
+    if may_be_unnoticed(drill, target):
         return True
     return bool((await live.read(drill.hosts, drill.design)).failed_actions)
+
+
+async def _has_restarted(prepared: PreparedDrill, injected: float) -> bool:
+    """Whether the target's units run again, as far as systemd restarts them without a failure in Pacemaker."""
+    drill, target, node = prepared.drill, prepared.target, prepared.target.nodes[0]
+    names = frozenset(unit.name for unit in drill.design.all_hosts[node].units if unit.watched or unit.beside)
+    state = await inspect_host(drill.hosts, node, Request(units=names.intersection(target.units)))
+    since = time.time() - injected  # the node's clock may differ
+    return all(unit.active == "active" and state.time - unit.started < since for unit in state.units.values())

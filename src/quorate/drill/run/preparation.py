@@ -11,7 +11,7 @@ from pathlib import Path
 
 from quorate import live
 from quorate.drill.clients.probe import Probe, ProbeContext
-from quorate.drill.faults import targets
+from quorate.drill.faults import processes, targets
 from quorate.drill.faults.targets import Aim, Target
 from quorate.drill.faults.wiring import wiring
 from quorate.drill.judgement import addresses
@@ -111,6 +111,8 @@ def parse_target(drill: Drill) -> Aim:
     if drill.fault.targets_parts:
         return Aim(drill.on, (), None, None)
     aim = targets.parse(drill.on, drill.design)
+    if drill.design.compute_hosts.keys() & aim.nodes and drill.fault not in processes.FAULTS:
+        raise targets.whole_compute_node(drill.on, aim.nodes[0])
     if drill.fault.total_loss and set(aim.nodes) != set(drill.design.hosts):
         raise InputError(f"{drill.fault.name} always affects all nodes", where=f"--on {drill.on}", todo="Leave it out.")
     return aim

@@ -1,0 +1,45 @@
+"""A watchdog on each host with `watched` units: those of OVN, Open vSwitch and compute nodes (`quorate.node.watchdog`).
+
+Pacemaker doesn't manage these units, so no monitor would notice a suspended process.
+"""
+
+from collections.abc import Mapping, Sequence
+
+from quorate import node
+from quorate.node.ocf import CONTROL_GROUPS
+from quorate.services.parts import File, Part, Unit
+
+UNIT, PROGRAM = "quorate-watchdog.service", "/usr/lib/quorate/watchdog"
+INTERVAL = 10
+"""Seconds between two checks. A process is killed after 10 to 20."""
+
+
+def blueprint(units: Mapping[str, Sequence[Unit]]) -> Part:
+    """The watchdogs for these units, which are by host."""
+    watched = {host: [unit.name for unit in own if unit.watched] for host, own in units.items()}
+    files = {host: _files(names) for host, names in watched.items() if names}
+    return Part(files=files, units=dict.fromkeys(files, (Unit(UNIT, enabled=True),)))
+
+
+def _files(units: Sequence[str]) -> tuple[File, ...]:
+    folders = "".join(f" \\\n    {CONTROL_GROUPS}/{unit}" for unit in units)
+    text = f"""\
+[Unit]
+Description=Kills suspended processes of OVN, Open vSwitch and the hypervisor
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart={PROGRAM} {INTERVAL}{folders}
+Restart=always
+RestartSec=5
+CapabilityBoundingSet=CAP_KILL
+NoNewPrivileges=yes
+ProtectSystem=strict
+
+[Install]
+WantedBy=multi-user.target
+"""
+    return (
+        File(PROGRAM, (node.source("watchdog"),), mode=0o755, restarts=(UNIT,)),
+        File(f"/etc/systemd/system/{UNIT}", (text,), restarts=(UNIT,)),
+    )
