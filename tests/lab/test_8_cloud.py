@@ -16,6 +16,7 @@ import pytest
 from quorate.drill.judgement.addresses import SERVER
 
 from .conftest import EXAMPLES, QUORATE, Site, lab
+from .test_5_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
@@ -33,7 +34,10 @@ def cloud(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     if there := os.environ.get("QUORATE_TEST_CLOUD"):
         yield Site(Path(there))
         return
-    for site in lab(tmp_path_factory.mktemp("cloud") / "lab.yaml", EXAMPLES / "cloud.yaml"):
+    example = tmp_path_factory.mktemp("cloud") / "example.yaml"
+    # Heat replaces the dashboard, to save memory.
+    example.write_text((EXAMPLES / "cloud.yaml").read_text().replace("  dashboard:", "  orchestration:"))
+    for site in lab(example.with_name("lab.yaml"), example):
         site.quorate("demo", timeout=3000)
         yield site
 
@@ -85,6 +89,25 @@ def test_servers_requested_during_a_power_cut_end_in_a_clear_state(cloud: Site) 
     with _many(cloud, "delete") as deletion:
         left = json.loads(deletion.communicate()[0])
     assert left == {"deleted": len(result["servers"]), "ports": [], "allocations": {}}
+
+
+def test_heat_creates_and_deletes_a_stack(cloud: Site) -> None:
+    argv = [QUORATE, "lab", "run", "--file", cloud.file, "--", sys.executable, MANY.with_name("stack.py")]
+    assert json.loads(subprocess.check_output(argv, timeout=900)) == {"status": "CREATE_COMPLETE", "networks": [1, 0]}
+
+
+def test_only_a_compute_node_without_servers_can_be_removed(cloud: Site) -> None:
+    idle, busy = sorted(("cmp1", "cmp2"), key=lambda name: "instance-" in cloud.on(name, "ls", "/etc/libvirt/qemu"))
+    both = cloud.file.read_text()
+    try:
+        cloud.file.write_text(both.replace("[cmp1, cmp2]", f"[{idle}]"))
+        assert busy in cloud.quorate("apply", status=1).stderr
+        cloud.file.write_text(both.replace("[cmp1, cmp2]", f"[{busy}]"))
+        cloud.quorate("apply")
+        assert openstack(cloud, "hypervisor", "list", "-f", "value", "-c", "Hypervisor Hostname") == busy
+    finally:
+        cloud.file.write_text(both)
+    assert "nova.conf" not in cloud.on(idle, "ls", "/etc/nova").split()
 
 
 def _many(site: Site, *words: str) -> subprocess.Popen[str]:

@@ -146,7 +146,9 @@ def _compute_nodes(site: Site, hosts: Hosts) -> ComputeNodes:
 
 def _failures(errors: Mapping[str, QuorateError]) -> list[str]:
     """Why compute nodes aren't ready, with the solutions."""
-    return [f"compute node {name}: {error.what}{error.todo and f'. {error.todo}'}" for name, error in errors.items()]
+    return [
+        f"compute node {name}: {error.what.removesuffix('.')}. {error.todo}".rstrip() for name, error in errors.items()
+    ]
 
 
 @contextlib.contextmanager

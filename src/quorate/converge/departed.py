@@ -14,6 +14,7 @@ from typing import ClassVar
 
 from quorate.converge import leftovers, marks
 from quorate.converge.step import Phase, View
+from quorate.converge.units import WITHOUT_SYSV
 from quorate.design import corosync
 from quorate.design.firewall import UNIT as FIREWALL
 from quorate.design.model import Design
@@ -30,7 +31,7 @@ KEY = "/etc/corosync/authkey"
 STOP_TIMEOUT = 600.0
 REQUEST = Request(cluster=frozenset({"links"}), files=frozenset({KEY})) | marks.REQUEST
 BY_HAND = (
-    f"systemctl disable --now {' '.join(DAEMONS)}; rm -rf {KEY} "
+    f"{' '.join(WITHOUT_SYSV)} systemctl disable --now {' '.join(DAEMONS)}; rm -rf {KEY} "
     f"{' '.join(path for paths in leftovers.WITH.values() for path in paths)} "
     "/etc/quorate/backup /etc/quorate/bmc /etc/quorate/tls /etc/quorate/uwsgi "
     "/etc/rabbitmq/conf.d/quorate-account.conf $(grep -ls /usr/lib/quorate/ /etc/drbd.d/*.res) "
@@ -189,7 +190,9 @@ async def _belongs(host: Host, keys: set[str]) -> bool:
 
 async def _clean(host: Host, say: Say) -> None:
     """Stops the cluster's daemons for good, and removes the files. The key is last, as it shows whose the host is."""
-    await host.run("systemctl", "disable", "--now", "--quiet", "--", *reversed(DAEMONS), timeout=STOP_TIMEOUT)
+    await host.run(
+        "systemctl", "disable", "--now", "--quiet", "--", *reversed(DAEMONS), under=WITHOUT_SYSV, timeout=STOP_TIMEOUT
+    )
     await host.run("systemctl", "disable", "--quiet", "--", FIREWALL)  # its rules are removed
     found = await host.python(PROGRAM, Request(own=leftovers.PLACES).as_json())
     await leftovers.remove(host, sorted(found["own"]), say)

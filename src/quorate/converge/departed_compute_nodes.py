@@ -16,6 +16,7 @@ from quorate.converge import databases, identity, leftovers, marks
 from quorate.converge.departed import reached
 from quorate.converge.obstacle import Obstacle
 from quorate.converge.step import Phase, View
+from quorate.converge.units import WITHOUT_SYSV
 from quorate.design.model import Design
 from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts
@@ -185,7 +186,16 @@ async def _require_no_servers(host: Host) -> None:
 async def _clean(host: Host, say: Say) -> None:
     """Stops the programs for good, and removes the files. The chassis' ID is last, as it shows whose the host is."""
     await host.run("systemctl", "disable", "--now", watchdog.UNIT, check=False)  # an earlier release had none
-    await host.run("systemctl", "disable", "--now", "--quiet", "--", *hypervisor.OWN_UNITS, timeout=STOP_TIMEOUT)
+    await host.run(
+        "systemctl",
+        "disable",
+        "--now",
+        "--quiet",
+        "--",
+        *hypervisor.OWN_UNITS,
+        under=WITHOUT_SYSV,
+        timeout=STOP_TIMEOUT,
+    )
     found = await host.python(PROGRAM, Request(own=leftovers.PLACES).as_json())
     await leftovers.remove(host, sorted(found["own"]), say)
     await host.run("rm", "-f", "--", ID_FILE)

@@ -16,6 +16,7 @@ from quorate import node
 from quorate.converge import aside, databases, identity
 from quorate.converge.files import DRBD_FOLDER, OWN_FILES
 from quorate.converge.step import Phase, View
+from quorate.converge.units import WITHOUT_SYSV
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Host, Hosts
@@ -161,7 +162,7 @@ async def remove(host: Host, paths: Iterable[str], say: Say) -> None:
     paths = [path for path in paths if not await _is_in_use(host, path, say)]
     units = [unit for unit in STARTED if f"/etc/systemd/system/{unit}.d/quorate.conf" in paths]
     if units:
-        await host.run("systemctl", "disable", "--now", "--quiet", "--", *units, timeout=120)
+        await host.run("systemctl", "disable", "--now", "--quiet", "--", *units, under=WITHOUT_SYSV, timeout=120)
     for listed in [path for path in paths if path.startswith(own_files.LISTS)]:
         await host.python(OWN_FILES, {"list": listed, "paths": []})
     if companions := [each for path in paths for each in WITH.get(path, ())]:

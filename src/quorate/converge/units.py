@@ -15,7 +15,10 @@ from quorate.services.parts import Unit
 START_TIMEOUT = 120.0
 
 WITHOUT_SYSV = ("env", "SYSTEMCTL_SKIP_SYSV=1")
-"""Skips update-rc.d, which makes systemd reload all its files for each unit."""
+"""Skips update-rc.d, which makes systemd reload all its files for each unit.
+
+Every `systemctl disable` needs it, too: update-rc.d fails for a unit that was enabled without it.
+"""
 
 
 @dataclass(frozen=True)
