@@ -8,7 +8,7 @@ import sys
 
 from bench.failover import plot, table, trials
 from bench.failover.configurations import CONFIGURATIONS
-from bench.failover.faults import FAULTS
+from bench.failover.faults import FAULTS, applies
 from bench.shared import rounds
 
 from quorate.cli.signals import end_like_ctrl_c
@@ -25,7 +25,15 @@ def main() -> None:
         end_like_ctrl_c()
         configurations = [name for name in CONFIGURATIONS if name in (given.configuration or CONFIGURATIONS)]
         faults = [name for name in FAULTS if name in (given.fault or FAULTS)]
-        complete = rounds.run("bench.failover.visit", folder, given.count, configurations, faults, keep=given.keep)
+        complete = rounds.run(
+            "bench.failover.visit",
+            folder,
+            given.count,
+            configurations,
+            faults,
+            keep=given.keep,
+            applies=lambda name, fault: applies(CONFIGURATIONS[name], fault),
+        )
     if found := trials.load(folder):
         text = table.report(found)
         (folder / "report.md").write_text(text)

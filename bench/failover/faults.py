@@ -1,6 +1,6 @@
 """The faults. Power cuts, isolation and planned work are those of drills.
 
-The two faults of MariaDB differ: a drill signals a systemd unit, and not every configuration has one. Here a signal
+The faults of programs differ: a drill signals a systemd unit, and not every configuration has one. Here a signal
 reaches the server alone, as a crash or the kernel's OOM killer would do, and not the script that may have started it.
 """
 
@@ -34,11 +34,11 @@ class Programs:
         await (await self._hosts.host(node)).run("killall", f"--signal={signal}", unit)
 
 
-def _send(signal: str) -> Callable[[Tools, Target], Awaitable[None]]:
+def _send(signal: str, program: str = PROGRAM) -> Callable[[Tools, Target], Awaitable[None]]:
     async def send(tools: Tools, target: Target) -> None:
         assert tools.processes
         for node in target.nodes:
-            await tools.processes.signal(node, PROGRAM, signal)
+            await tools.processes.signal(node, program, signal)
 
     return send
 
@@ -56,6 +56,9 @@ KILLED = Fault(
     inject=_send("SIGKILL"),
     heal=nothing_to_heal,
 )
+BALANCER_KILLED = dataclasses.replace(
+    KILLED, name="haproxy-killed", description="SIGKILL to HAProxy on {target}", inject=_send("SIGKILL", "haproxy")
+)
 FROZEN = Fault(
     name="mariadb-frozen",
     needs=("processes",),
@@ -65,11 +68,13 @@ FROZEN = Fault(
 )
 
 FAULTS: dict[str, Callable[[Configuration], Fault]] = {
+    "haproxy-killed": lambda _: BALANCER_KILLED,
     "switch-over": lambda configuration: configuration.planned,
     "mariadb-killed": lambda _: KILLED,
     "mariadb-frozen": lambda _: FROZEN,
     "power-cut": lambda _: POWER_LOSS,
     "active-isolated": lambda _: DRILL_FAULTS["partition"],
+    "address-power-cut": lambda _: POWER_LOSS,
 }
 """In the order in which they are injected: the last ones are the most likely to need an operator, and so a new lab."""
 TITLES = {
@@ -78,9 +83,29 @@ TITLES = {
     "mariadb-frozen": "SIGSTOP to the active MariaDB",
     "power-cut": "power cut of the active node",
     "active-isolated": "no traffic between the active node and the others; clients reach both sides",
+    "haproxy-killed": "SIGKILL to HAProxy on the node with the address",
+    "address-power-cut": "power cut of the node with the address",
 }
-NODE_LOST = ("power-cut", "active-isolated")
-"""The faults after which the others continue without the active node."""
+NODE_LOST = ("power-cut", "active-isolated", "address-power-cut")
+"""The faults after which the others continue without a node."""
+AT_ADDRESS = ("haproxy-killed", "address-power-cut")
+"""The faults of the node with the address, instead of the active one."""
+
+
+def applies(configuration: Configuration, fault: str) -> bool:
+    """Whether a configuration can have a fault. With DRBD there is no HAProxy, and the active node has the address."""
+    return fault not in AT_ADDRESS or configuration.counterpart == "quorate-galera"
+
+
+async def with_address(place: Place) -> str:
+    """The node with the database's address. Raises HostError."""
+    nodes, address = tuple(place.site.cluster.nodes), str(place.site.design.services["database"].address)
+    for node, answer in zip(
+        nodes, await place.run(nodes, "ip", "-brief", "address", "show", "to", address), strict=True
+    ):
+        if answer.stdout:
+            return node
+    raise HostError(f"no node has the address {address}")
 
 
 def tools(place: Place) -> Tools:
@@ -89,6 +114,6 @@ def tools(place: Place) -> Tools:
 
 
 def target(configuration: Configuration, place: Place, node: str) -> Target:
-    """The active node as a target."""
+    """A node as a target."""
     resources = (configuration.server,) if configuration.server else ()
     return Target((node,), PROGRAM, (), resources, wiring=wiring(place.site.cluster, place.site.design))

@@ -113,7 +113,8 @@ async def _observe(
         with progress.phase("Starting the load"):
             if not await load.steady(STEADY, time.time(), START_LIMIT):
                 raise QuorateError(f"no reliable answers before the fault: {load.last_error()}")
-            target = faults.target(configuration, place, await configuration.active(place))
+            find = faults.with_address if name_ in faults.AT_ADDRESS else configuration.active
+            target = faults.target(configuration, place, await find(place))
         try:
             with progress.phase(fault.description.format(target=target, service=SERVICE)) as say:
                 injected = time.time()

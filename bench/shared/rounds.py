@@ -12,7 +12,7 @@ continues an interrupted run, and one with a higher count adds rounds.
 import argparse
 import subprocess
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Protocol
 
@@ -51,11 +51,19 @@ def parser(program: str, description: str | None, configurations: Iterable[str])
 
 
 def run(
-    module: str, folder: Path, count: int, configurations: Sequence[str], measurements: Sequence[str], *, keep: bool
+    module: str,
+    folder: Path,
+    count: int,
+    configurations: Sequence[str],
+    measurements: Sequence[str],
+    *,
+    keep: bool,
+    applies: Callable[[str, str], bool] = lambda _name, _measurement: True,
 ) -> bool:
     """Measures what has no result yet. Returns whether everything has one. Ends this process if there can be no lab.
 
     A configuration that fails without a new result is left out from then on, so that the others still get theirs.
+    `applies` tells whether a configuration has a measurement at all.
     """
     try:
         labs.remove_all(folder)
@@ -64,14 +72,15 @@ def run(
     failed: set[str] = set()
     for round_ in range(1, count + 1):
         for name in configurations:
-            while name not in failed and (left := results.left(folder, round_, name, measurements)):
+            own = [each for each in measurements if applies(name, each)]
+            while name not in failed and (left := results.left(folder, round_, name, own)):
                 status = _visit(module, [str(folder), str(round_), name, *left, *([KEEP] if keep else [])])
                 if status == INTERRUPTED:
                     return False
                 if status and keep:
                     print(f"The lab still runs: quorate lab ssh --file {folder / 'labs' / name}.yaml ctl1")
                     return False
-                if len(results.left(folder, round_, name, measurements)) == len(left):
+                if len(results.left(folder, round_, name, own)) == len(left):
                     print(f"{name} is left out from now on.", file=sys.stderr)
                     failed.add(name)
     return not failed

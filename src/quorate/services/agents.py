@@ -16,6 +16,20 @@ StartLimitIntervalSec=0
 """The first section of the unit's drop-in."""
 
 
+def restart_once(when: str) -> str:
+    """The end of the drop-in, for a server whose clients have no other one. `when` is the value of `Restart=`."""
+    return f"""\
+# systemd restarts a killed server at once, and Pacemaker only after its next monitor. A server that fails again within
+# a minute is left to Pacemaker, which may choose the other node.
+Restart={when}
+RestartSec=0
+
+[Unit]
+StartLimitIntervalSec=60
+StartLimitBurst=2
+"""
+
+
 def agent_files(agent: str, *modules: str) -> tuple[File, ...]:
     """The resource agent `ocf:quorate:AGENT`, and the module that all agents in Python import.
 

@@ -24,7 +24,7 @@ two hours, in which the rows that the client has changed last stay locked for al
 
 from quorate.cluster.model import Cluster, Database
 from quorate.services import database_settings
-from quorate.services.agents import UNIT_SECTION, agent_files
+from quorate.services.agents import UNIT_SECTION, agent_files, restart_once
 from quorate.services.backup_schedule import schedule
 from quorate.services.database_settings import OwnVariables
 from quorate.services.floating_address import floating_address
@@ -198,7 +198,8 @@ def _server(database: Database, cluster: Cluster) -> Part:
     return Part(
         packages=dict.fromkeys(database.on, ("mariadb-server", *(BACKUP_PACKAGES if database.backup else ()))),
         files=dict.fromkeys(
-            database.on, (*files(own, configuration(database), f"{DROP_IN}{RESTART}"), *agent_files("mariadb"))
+            database.on,
+            (*files(own, configuration(database), DROP_IN + restart_once("on-abnormal")), *agent_files("mariadb")),
         ),
         problems=own.refused,
         units=dict.fromkeys(database.on, (Unit(UNIT, enabled=False, restarts_itself=True),)),
@@ -306,18 +307,6 @@ def variables() -> str:
     """The file with `VARIABLES`."""
     return "[mariadbd]\n" + "".join(f"{name} = {value}\n" for name, value in VARIABLES.items())
 
-
-RESTART = """\
-# systemd restarts a killed server at once, and Pacemaker only after its next monitor. A server that fails again within
-# a minute is left to Pacemaker, which may choose the other node.
-Restart=on-abnormal
-RestartSec=0
-
-[Unit]
-StartLimitIntervalSec=60
-StartLimitBurst=2
-"""
-"""The end of the unit's settings, for a server whose clients have no other one."""
 
 DROP_IN = f"""\
 {UNIT_SECTION}

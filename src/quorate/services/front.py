@@ -25,7 +25,7 @@ from collections.abc import Mapping
 from ipaddress import IPv4Interface
 
 from quorate.cluster.model import Cluster, Use
-from quorate.services.agents import UNIT_SECTION, agent_files
+from quorate.services.agents import UNIT_SECTION, agent_files, restart_once
 from quorate.services.floating_address import floating_address
 from quorate.services.links import avoid_dead_link, network_of
 from quorate.services.parts import (
@@ -76,7 +76,7 @@ def blueprint(
             Part(
                 packages=dict.fromkeys(hosts, ("haproxy",)),
                 files={host: _files(host, cluster, backends, balancing.get(host, ())) for host in hosts},
-                units=dict.fromkeys(hosts, (Unit(UNIT, enabled=False),)),
+                units=dict.fromkeys(hosts, (Unit(UNIT, enabled=False, restarts_itself=True),)),
                 listeners={host: _listeners(host, cluster, backends) for host in hosts},
             ),
         ]
@@ -277,10 +277,9 @@ DROP_IN = f"""\
 [Service]
 EnvironmentFile=
 Environment=CONFIG={CONFIGURATION}
-# Whether and where to start again is Pacemaker's decision.
-Restart=no
 TimeoutStartSec={START_TIMEOUT - 10}
 # A balancer that is stopped (SIGSTOP) ends by a kill, before the cluster's own patience does.
 TimeoutStopSec=5
 SendSIGKILL=yes
-"""
+# If the worker is killed, the main process ends with an exit status.
+{restart_once("on-failure")}"""

@@ -146,7 +146,8 @@ def configuration(host: str, database: Database, cluster: Cluster) -> str:
     """MariaDB's settings that differ from Debian's.
 
     By default the others notice a lost server after 5 s (`evs.suspect_timeout`), and execute no commit until then.
-    `evs.keepalive_period` may be a third of that at most, or the server doesn't start.
+    `evs.keepalive_period` may be a third of that at most, or the server doesn't start. The servers agree on the new
+    members only when one of them repeats its proposal, by default after another second (`evs.join_retrans_period`).
 
     `galera_start` replaces `pc.recovery` for the start of all servers. It stays on for killed servers that come back to
     one that still runs.
@@ -159,7 +160,8 @@ def configuration(host: str, database: Database, cluster: Cluster) -> str:
         "gmcast.peer_timeout": "PT1S",
         "evs.suspect_timeout": "PT1S",
         "evs.keepalive_period": "PT0.3S",
-        "evs.inactive_check_period": "PT0.2S",
+        "evs.inactive_check_period": "PT0.1S",
+        "evs.join_retrans_period": "PT0.1S",
     }
     return f"""\
 [mariadbd]

@@ -2,6 +2,8 @@ from functools import partial
 from pathlib import Path
 
 import pytest
+from bench.failover.configurations import CONFIGURATIONS
+from bench.failover.faults import applies
 from bench.failover.trials import Trial
 from bench.shared import results, rounds
 
@@ -74,3 +76,11 @@ def test_an_interruption_ends_the_run(tmp_path, monkeypatch):
     monkeypatch.setattr(rounds, "_visit", lambda _, words: calls.append(words) or rounds.INTERRUPTED)
     assert not run(tmp_path, 2, ["crmsh", "kolla"], FAULTS, keep=False)
     assert len(calls) == 1
+
+
+def test_a_configuration_gets_only_the_faults_that_it_can_have(tmp_path, visits):
+    def can_have(name, fault):
+        return applies(CONFIGURATIONS[name], fault)
+
+    assert run(tmp_path, 1, ["quorate-drbd", "quorate-galera"], ["haproxy-killed"], keep=False, applies=can_have)
+    assert visits == [(1, "quorate-galera", ["haproxy-killed"])]
