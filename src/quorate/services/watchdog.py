@@ -6,7 +6,6 @@ Pacemaker doesn't manage these units, so no monitor would notice a suspended pro
 from collections.abc import Mapping, Sequence
 
 from quorate import node
-from quorate.node.ocf import CONTROL_GROUPS
 from quorate.services.parts import File, Part, Unit
 
 UNIT, PROGRAM = "quorate-watchdog.service", "/usr/lib/quorate/watchdog"
@@ -22,7 +21,7 @@ def blueprint(units: Mapping[str, Sequence[Unit]]) -> Part:
 
 
 def _files(units: Sequence[str]) -> tuple[File, ...]:
-    folders = "".join(f" \\\n    {CONTROL_GROUPS}/{unit}" for unit in units)
+    folders = "".join(f" \\\n    /sys/fs/cgroup/system.slice/{unit}" for unit in units)
     text = f"""\
 [Unit]
 Description=Kills suspended processes of OVN, Open vSwitch and the hypervisor
