@@ -5,7 +5,7 @@
 
 import contextlib
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 from quorate.backup import records
@@ -17,15 +17,9 @@ LONGEST = 7
 """Days after which a backup is old, if there is no schedule."""
 
 
-@contextlib.contextmanager
-def recorded(folder: Path) -> Iterator[None]:
+def recorded(folder: Path) -> contextlib.AbstractContextManager[None]:
     """Records the result of `quorate backup`."""
-    try:
-        yield
-    except QuorateError as error:
-        records.write(folder / OWN, time.time(), str(error))
-        raise
-    records.write(folder / OWN, time.time(), "")
+    return records.recorded(folder / OWN, QuorateError)
 
 
 def observed(folder: Path, warnings: Sequence[str]) -> None:

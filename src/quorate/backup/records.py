@@ -1,7 +1,9 @@
-"""Small files in the state folder, each with the last result of something."""
+"""Small files in the state folder, each with the last result of a backup command."""
 
 import contextlib
 import json
+import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -24,9 +26,20 @@ def read(path: Path) -> Record | None:
         return None
 
 
-def write(path: Path, time: float, problem: str) -> None:
+@contextlib.contextmanager
+def recorded(path: Path, failure: type[Exception]) -> Iterator[None]:
+    """Records a success, or an error of this type."""
+    try:
+        yield
+    except failure as error:
+        write(path, time.time(), str(error))
+        raise
+    write(path, time.time(), "")
+
+
+def write(path: Path, moment: float, problem: str) -> None:
     """Replaces the file. A full or read-only folder must not hide the result of the command itself."""
     with contextlib.suppress(OSError):
         new = path.with_suffix(".new")
-        new.write_text(json.dumps({"time": time, "problem": problem}))
+        new.write_text(json.dumps({"time": moment, "problem": problem}))
         new.replace(path)

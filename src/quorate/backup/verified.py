@@ -5,8 +5,6 @@
 """
 
 import contextlib
-import time
-from collections.abc import Iterator
 from pathlib import Path
 
 from quorate.backup import records
@@ -17,21 +15,15 @@ LONGEST = 14
 """Days."""
 
 
-@contextlib.contextmanager
-def recorded(folder: Path) -> Iterator[None]:
+def recorded(folder: Path) -> contextlib.AbstractContextManager[None]:
     """Records whether a backup is good. Other failures, for example of the network, say nothing about it."""
-    try:
-        yield
-    except Unusable as error:
-        records.write(folder / RECORD, time.time(), str(error))
-        raise
-    records.write(folder / RECORD, time.time(), "")
+    return records.recorded(folder / RECORD, Unusable)
 
 
 def observed(folder: Path, moment: float) -> None:
-    """Records that a node has found a backup good, unless a later result is known."""
-    last = records.read(folder / RECORD)
-    if moment > (last.time if last else 0):
+    """Records a node's successful verification. A failure stays: nodes don't test the key in the state folder."""
+    checked, failure = records.read(folder / RECORD) or (0, "")
+    if moment > checked and not failure:
         records.write(folder / RECORD, moment, "")
 
 

@@ -68,7 +68,7 @@ def list_(folder: str, mount: str, _request: dict[str, Any]) -> dict[str, tuple[
     with os.scandir(folder) as entries:
         for each in entries:
             if NAME.fullmatch(each.name) and each.is_file(follow_symlinks=False):
-                with contextlib.suppress(FileNotFoundError):  # it has been deleted meanwhile
+                with contextlib.suppress(FileNotFoundError):  # deleted during the scan
                     found[each.name] = (each.stat().st_size, each.stat().st_mtime_ns)
     return found
 

@@ -122,7 +122,7 @@ def listed(schedule: Schedule, name: str) -> Copies:
 
 
 def store(schedule: Schedule, name: str, changed: int) -> dict[str, Any] | None:
-    """Copies an image. None if it has been deleted meanwhile."""
+    """Copies an image. None if it no longer exists."""
     stored = {"time": changed, "copy": secrets.token_hex(4)}
     path = f"{schedule.at()}{images.SUFFIX}/{file_of(name, stored)}"
     try:

@@ -46,3 +46,11 @@ def test_the_last_result_counts(folder: Path) -> None:
     with pytest.raises(HostError), verified.recorded(folder):
         raise HostError("unreachable")
     assert verified.problem(folder, now) == expected
+
+
+def test_a_success_of_a_node_does_not_hide_a_failure_of_the_command(folder: Path) -> None:
+    with pytest.raises(Unusable), verified.recorded(folder):
+        raise Unusable("this backup was made with another key")
+    later = (folder / verified.RECORD).stat().st_mtime + DAY
+    verified.observed(folder, later)
+    assert "another key" in verified.problem(folder, later)
