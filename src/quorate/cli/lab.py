@@ -279,7 +279,7 @@ def _controllers(site: Site) -> Iterator[MachineSpec]:
 
 
 def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[MachineSpec]:
-    """They have an image of their own. Their BMCs aren't in the cluster file, because nothing else uses them."""
+    """They have an image of their own. Their BMCs get free addresses, because the cluster doesn't use them."""
     packages = _packages(site.design.compute_hosts)
     software = SoftwareSpec(packages=() if bare else packages, offline=packages if bare else ())
     taken = {node.bmc.ipmi for node in site.cluster.nodes.values()}

@@ -165,12 +165,12 @@ def _links_to_networks(file: File) -> Iterator[Problem]:
 def _hosts(file: File) -> Iterator[_Host]:
     cluster = file.cluster
     for host in cluster.all_hosts.values():
-        section = "nodes" if host.name in cluster.nodes else "compute-nodes"
         for link in host.links.values():
-            path = (section, host.name, "links", link.network, "address")
+            path = (*cluster.place_of(host.name), "links", link.network, "address")
             yield _host(file, path, link.address.ip, f"{host.name} on {link.network}", cluster.networks[link.network])
-    for node in cluster.nodes.values():
-        yield _host(file, ("nodes", node.name, "bmc", "ipmi"), node.bmc.ipmi, f"the BMC of {node.name}")
+    for name, host in cluster.all_hosts.items():
+        if host.bmc:
+            yield _host(file, (*cluster.place_of(name), "bmc", "ipmi"), host.bmc.ipmi, f"the BMC of {name}")
     for vip_path, owner, vip in _vips(file):
         network = next((network for network in cluster.networks.values() if vip in network.cidr), None)
         if vip_path[0] == "networks":

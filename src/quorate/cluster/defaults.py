@@ -38,9 +38,8 @@ from quorate.cluster.schema import (
     WrittenBlockStorage,
     WrittenBmc,
     WrittenCluster,
-    WrittenComputeLink,
-    WrittenComputeNode,
     WrittenDatabase,
+    WrittenHost,
     WrittenImage,
     WrittenLink,
     WrittenMessaging,
@@ -203,44 +202,42 @@ def _node(
         links[network.name] = _link(worked, path, network, written.links.get(network.name), free)
     why = "the partition that the operator has labelled so"
     data = worked.choose((*path, "data"), written.data, "/dev/disk/by-partlabel/quorate-data", why)
-    for key in ("rack", "mtbf", "mttr", "cards"):
-        if getattr(written, key) is not None:
-            worked.origins[(*path, key)] = (*path, key)
-    return Node(
-        name=name,
-        links=links,
-        bmc=_bmc(worked, path, number, written.bmc),
-        data=data,
-        rack=written.rack,
-        power=_need(worked, (*path, "power"), written.power),
-        needs=_need(worked, (*path, "needs"), written.needs),
-        cards=written.cards or {},
-        mtbf=written.mtbf,
-        mttr=written.mttr,
-    )
+    bmc = _bmc(worked, path, number, written.bmc)
+    return Node(name=name, links=links, bmc=bmc, data=data, **_in_facility(worked, path, written))
+
+
+def _in_facility(worked: Worked, path: Path, written: WrittenHost) -> dict[str, Any]:
+    """The written fields of a host for the dependency graph. They have no defaults."""
+    found = {key: value for key in ("rack", "mtbf", "mttr", "cards") if (value := getattr(written, key)) is not None}
+    worked.origins.update({(*path, key): (*path, key) for key in found})
+    return found | {key: _need(worked, (*path, key), getattr(written, key)) for key in ("power", "needs")}
 
 
 def _compute_node(
-    worked: Worked, number: int, name: str, written: WrittenComputeNode, networks: dict[str, Network]
+    worked: Worked, number: int, name: str, written: WrittenHost, networks: dict[str, Network]
 ) -> ComputeNode:
     """A complete compute node. Networks that only Corosync and DRBD use are of no use to it."""
+    path, bmc = ("compute-nodes", name), None
+    if written.bmc != WrittenBmc():
+        worked.need((*path, "bmc", "ipmi"), written.bmc.ipmi, _NO_ONE.ip, "Write the BMC's address, or remove `bmc`.")
+        bmc = _bmc(worked, path, number, written.bmc)
     links = {
-        network.name: _link(worked, ("compute-nodes", name), network, written.links.get(network.name), number)
+        network.name: _link(worked, path, network, written.links.get(network.name), number)
         for network in networks.values()
         if network.name in written.links or network.uses & {Use.SSH, Use.API}
     }
-    return ComputeNode(name=name, links=links)
+    return ComputeNode(name=name, links=links, bmc=bmc, **_in_facility(worked, path, written))
 
 
-def _link(worked: Worked, host: Path, network: Network, written: WrittenComputeLink | None, number: int) -> Link:
+def _link(worked: Worked, host: Path, network: Network, written: WrittenLink | None, number: int) -> Link:
     """A complete link. `number` is the host number of the default address."""
-    path, body = (*host, "links", network.name), written or WrittenComputeLink()
+    path, body = (*host, "links", network.name), written or WrittenLink()
     why = f"host number {number} on {network.name}"
     address = worked.choose((*path, "address"), body.address, host_number(network.cidr, number), why)
     if body.nic is not None:
         worked.origins[(*path, "nic")] = (*path, "nic")
     interface = IPv4Interface(f"{address}/{network.cidr.prefixlen}")
-    via = _need(worked, (*path, "via"), body.via) if isinstance(body, WrittenLink) else None
+    via = _need(worked, (*path, "via"), body.via)
     return Link(network=network.name, address=interface, nics=body.nic or (), via=via)
 
 
@@ -385,12 +382,13 @@ def _api(
         size = worked.choose((*path, "size"), written.size, 1 << 30, ENOUGH) if is_replicated else None
         return Image(**dict(api), store=store, size=size)
     if isinstance(written, WrittenBlockStorage):
+        if written.backup:
+            worked.origins[(*path, "backup")] = (*path, "backup")
         if not is_replicated:
-            return BlockStorage(**dict(api), store=store)
+            return BlockStorage(**dict(api), store=store, backup=written.backup)
         size = worked.choose((*path, "size"), written.size, FIRST_VOLUMES, "enough for a first volume of 1 GiB")
-        return BlockStorage(
-            **dict(api), store=store, size=size, vip=_vip(worked, path, written.vip, VOLUMES_VIP, networks)
-        )
+        vip = _vip(worked, path, written.vip, VOLUMES_VIP, networks)
+        return BlockStorage(**dict(api), store=store, size=size, vip=vip, backup=written.backup)
     if isinstance(written, WrittenNetworkService):
         return work_out_network(worked, written, api, hypervisors)
     return api

@@ -7,7 +7,7 @@ from itertools import chain
 from quorate.cluster.facility import Kind
 from quorate.cluster.findings import Path, Problem, quoted, suggestion
 from quorate.cluster.model import Cluster
-from quorate.cluster.schema import WrittenCluster
+from quorate.cluster.schema import WrittenCluster, WrittenHost
 from quorate.cluster.schema_facility import SECTIONS, WrittenFacility, WrittenNeed, WrittenRack
 
 _NAME = re.compile(r"[A-Za-z0-9][\w.-]{0,62}", re.ASCII)
@@ -96,8 +96,9 @@ def _of_need(path: Path, word: str, value: WrittenNeed | None) -> Iterator[tuple
 def _of_cluster(written: WrittenCluster) -> Iterator[tuple[Path, str, str]]:
     for name, network in (written.networks or {}).items():
         yield from _of_need(("networks", name, "gateway"), "gateway", network.gateway)
-    for name, node in (written.nodes or {}).items():
-        path: Path = ("nodes", name)
+    hosts: dict[Path, WrittenHost] = {("nodes", name): node for name, node in (written.nodes or {}).items()}
+    hosts |= {("compute-nodes", name): node for name, node in written.compute_nodes.items()}
+    for path, node in hosts.items():
         yield from _of_part(path, node)
         yield from _of_part((*path, "bmc"), node.bmc)
         for network_name, link in node.links.items():
@@ -109,14 +110,15 @@ def _reference(path: Path, word: str, name: str, cluster: Cluster) -> Iterator[P
     also: tuple[Path, ...] = (("facility",),)
     fitting = [part.name for part in parts.values() if part.kind in _KINDS.get(word, Kind)]
     part = parts.get(name)
+    is_host = name in cluster.nodes or name in cluster.compute_nodes
     else_known = {**dict.fromkeys(cluster.networks, "a network"), **dict.fromkeys(cluster.facility.goals, "a goal")}
-    else_known |= dict.fromkeys(cluster.nodes, "a node") if word != "needs" else {}
+    else_known |= {name: "a node"} if is_host and word != "needs" else {}
     if name in else_known:
         what = f"{quoted(name)} is {else_known[name]}, which `{word}` can't refer to"
         yield Problem("wrong-kind", path, what, todo=suggestion(name, fitting), also=also, whole=True)
     elif not _NAME.fullmatch(name):
         yield Problem("bad-name", path, f"{quoted(name)} is not a valid name for a part", todo=_LETTERS, also=also)
-    elif part is None and name not in cluster.nodes:
+    elif part is None and not is_host:
         what = f"{quoted(name)} isn't declared under `facility`"
         todo = suggestion(name, fitting) or f"Declare it: {_example(word, name)}."
         yield Problem("undeclared-part", path, what, todo=todo, also=also, whole=True)
@@ -139,7 +141,7 @@ def _example(word: str, name: str) -> str:
 def _dependency_cycles(cluster: Cluster) -> Iterator[Problem]:
     """Parts and nodes that need each other: none could ever start, and the dependency graph would have no end."""
     done: set[_Needed] = set()
-    for first in [(name, True) for name in (*cluster.facility.parts, *cluster.nodes)]:
+    for first in [(name, True) for name in (*cluster.facility.parts, *cluster.all_hosts)]:
         path = {first: _above(first, cluster)} if first not in done else {}
         while path:
             last, above = next(reversed(path.items()))
@@ -166,7 +168,7 @@ def _above(needed: _Needed, cluster: Cluster) -> Iterator[_Needed]:
             yield from ((other, True) for other in need.names() if is_cool or word != "cooling")
         if part.place:
             yield part.place, is_cool and part.kind is not Kind.PDU
-    elif node := cluster.nodes.get(name):
+    if node := cluster.nodes.get(name) or cluster.compute_nodes.get(name):
         for each in (node.power, node.needs):
             yield from ((other, True) for other in (each.names() if each else ()))
         if node.rack:
@@ -177,24 +179,24 @@ def _place(name: str, cluster: Cluster) -> Path:
     """The path at which a part or a node is declared."""
     part = cluster.facility.parts.get(name)
     if part is None:
-        return ("nodes", name)
+        return cluster.place_of(name)
     if part.kind is Kind.PDU and part.place:
         return ("facility", "racks", part.place, "pdus", name)
     return ("facility", next((section for section, kind in SECTIONS.items() if kind is part.kind), "racks"), name)
 
 
 def _adapters(cluster: Cluster) -> Iterator[Problem]:
-    for node in cluster.nodes.values():
+    for node in cluster.all_hosts.values():
         nics = {nic for link in node.links.values() for nic in link.nics}
         for card, on_card in node.cards.items():
             for nic in on_card:
                 if nic not in nics:
                     yield Problem(
                         "undeclared-nic",
-                        ("nodes", node.name, "cards", card),
+                        (*cluster.place_of(node.name), "cards", card),
                         f"no link of {node.name} uses {quoted(nic)}",
                         todo=suggestion(nic, sorted(nics)) or "Add `nic` to the links of the node.",
-                        also=(("nodes", node.name, "links"),),
+                        also=((*cluster.place_of(node.name), "links"),),
                         whole=True,
                         at_key=True,
                     )

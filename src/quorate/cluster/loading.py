@@ -204,9 +204,6 @@ def _unknown_key(path: Path) -> Problem:
         return missing_space(path, joined)
     model = model_at(tuple(above))
     where = f"under `{'.'.join(map(str, above))}`" if above else "at the top level"
-    if key in model.later:
-        todo = "Remove it; a later release will support this key."
-        return Problem("not-yet", path, f"{quoted(key)} isn't supported yet", todo=todo, at_key=True)
     if key in _SECRETS:
         what = f"a cluster file must not contain secrets such as {quoted(key)}"
         means = "Cluster files are copied, mailed and committed. Secrets are in a private folder beside the file."

@@ -74,10 +74,18 @@ class Bmc(Model):
 
 
 class Host(Model):
-    """A host with its links."""
+    """A host with its links, and its place in the facility."""
 
     name: str
     links: dict[str, Link]
+    rack: str | None = None
+    power: Need | None = None
+    needs: Need | None = None
+    """Other parts that it needs."""
+    cards: dict[str, tuple[str, ...]] = {}
+    """Network adapters with their interfaces."""
+    mtbf: timedelta | None = None
+    mttr: timedelta | None = None
 
     def address_on(self, network: str) -> IPv4Address:
         """The host's address on a network that it has a link to."""
@@ -90,18 +98,12 @@ class Node(Host):
     bmc: Bmc
     data: str
     """The block device that holds replicated data, as a stable path."""
-    rack: str | None = None
-    power: Need | None = None
-    needs: Need | None = None
-    """Other parts that it needs."""
-    cards: dict[str, tuple[str, ...]] = {}
-    """Network adapters with their interfaces."""
-    mtbf: timedelta | None = None
-    mttr: timedelta | None = None
 
 
 class ComputeNode(Host):
     """A host for Nova's servers. It isn't a member of the cluster."""
+
+    bmc: Bmc | None = None
 
 
 class Backup(Model):
@@ -221,6 +223,8 @@ class BlockStorage(Api):
     """Bytes of the replicated volume, with the store `drbd`."""
     vip: IPv4Interface | None = None
     """The virtual IP address of the iSCSI targets, with the store `drbd`."""
+    backup: Store | None = None
+    """The external store for backups of volumes. None: Cinder makes no backups."""
 
 
 class Services(Model):
@@ -278,9 +282,17 @@ class Cluster(Model):
     compute_nodes: dict[str, ComputeNode] = {}
 
     @property
-    def all_hosts(self) -> dict[str, Host]:
+    def all_hosts(self) -> dict[str, Node | ComputeNode]:
         """The controllers and the compute nodes."""
         return {**self.nodes, **self.compute_nodes}
+
+    def host(self, name: str) -> Node | ComputeNode:
+        """A controller or a compute node."""
+        return self.nodes.get(name) or self.compute_nodes[name]
+
+    def place_of(self, host: str) -> tuple[str, str]:
+        """The path of a host in the cluster file."""
+        return "nodes" if host in self.nodes else "compute-nodes", host
 
     def networks_for(self, use: Use) -> list[Network]:
         """The networks with this use, in the order of the file."""
@@ -304,4 +316,4 @@ class Cluster(Model):
 
     def ssh_address(self, host: str) -> IPv4Address:
         """The address of a host's SSH daemon on a real site."""
-        return self.all_hosts[host].address_on(self.networks_for(Use.SSH)[0].name)
+        return self.host(host).address_on(self.networks_for(Use.SSH)[0].name)

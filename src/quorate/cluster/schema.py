@@ -22,7 +22,7 @@ from quorate.cluster.schema_facility import (
     WrittenWaiver,
 )
 from quorate.cluster.service_settings import Files, Folder, Literals, Options
-from quorate.cluster.stores import Images, Volumes
+from quorate.cluster.stores import Images, VolumeBackups, Volumes
 from quorate.cluster.values import (
     Address,
     BackupAge,
@@ -68,16 +68,11 @@ class WrittenNetwork(Written):
     gateway: Any = None
 
 
-class WrittenComputeLink(Written):
-    """A compute node's link to a network."""
+class WrittenLink(Written):
+    """A host's link to a network."""
 
     address: Address = None
     nic: Interfaces = None
-
-
-class WrittenLink(WrittenComputeLink):
-    """A node's link to a network."""
-
     via: Any = None
 
 
@@ -93,12 +88,11 @@ class WrittenBmc(Written):
     power: Any = None
 
 
-class WrittenNode(Written):
-    """One node."""
+class WrittenHost(Written):
+    """One compute node, and what a controller has in common with it."""
 
     links: dict[str, WrittenLink] = Field(default_factory=dict)
     bmc: WrittenBmc = WrittenBmc()
-    data: Device = None
     rack: Place = None
     power: Any = None
     needs: All = None
@@ -107,12 +101,10 @@ class WrittenNode(Written):
     mttr: Duration = None
 
 
-class WrittenComputeNode(Written):
-    """One compute node. Its rack and power are those of the machine with this name in the facility."""
+class WrittenNode(WrittenHost):
+    """One controller."""
 
-    later = frozenset({"bmc", "rack", "power"})
-
-    links: dict[str, WrittenComputeLink] = Field(default_factory=dict)
+    data: Device = None
 
 
 class WrittenBackup(Written):
@@ -210,6 +202,7 @@ class WrittenBlockStorage(WrittenApi):
     store: Volumes = None
     size: Size = None
     vip: Address = None
+    backup: VolumeBackups = None
 
 
 class WrittenOrchestration(WrittenApi):
@@ -262,7 +255,7 @@ class WrittenCluster(Written):
 
     cluster: Name = None
     nodes: Annotated[dict[str, WrittenNode], Field(max_length=MOST_NODES)] | None = None
-    compute_nodes: dict[str, WrittenComputeNode] = Field(default_factory=dict, alias="compute-nodes")
+    compute_nodes: dict[str, WrittenHost] = Field(default_factory=dict, alias="compute-nodes")
     networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
     token: Token = None
     disk_timeout: DiskTimeout = None
@@ -277,8 +270,9 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
     ("nodes", "NODE"): WrittenNode,
     ("nodes", "NODE", "links", "NETWORK"): WrittenLink,
     ("nodes", "NODE", "bmc"): WrittenBmc,
-    ("compute-nodes", "NODE"): WrittenComputeNode,
-    ("compute-nodes", "NODE", "links", "NETWORK"): WrittenComputeLink,
+    ("compute-nodes", "NODE"): WrittenHost,
+    ("compute-nodes", "NODE", "links", "NETWORK"): WrittenLink,
+    ("compute-nodes", "NODE", "bmc"): WrittenBmc,
     ("networks", "NETWORK"): WrittenNetwork,
     ("services",): WrittenServices,
     ("services", "database"): WrittenDatabase,

@@ -1,6 +1,6 @@
 """The base class of all sections of the cluster file, as written."""
 
-from typing import Any, ClassVar
+from typing import Any
 
 from pydantic import BaseModel, ConfigDict, model_validator
 
@@ -9,9 +9,6 @@ class Written(BaseModel):
     """Strict: a value of another type and an unknown key are errors. `null` is an empty mapping."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, strict=True)
-
-    later: ClassVar[frozenset[str]] = frozenset()
-    """Keys reserved for a later release."""
 
     @classmethod
     def keys(cls) -> list[str]:

@@ -1,4 +1,4 @@
-"""Stores of images and volumes: checks of the key `store`, which has the same form for both services.
+"""Stores of images, volumes and backups of volumes: checks of their keys, which have the same form.
 
 A store is `drbd`, or the name of an external one with its options: `{rbd: {rbd_pool: volumes}}`. Options are those of
 Glance or Cinder. NFS has two of Quorate's own, `export` and `mount_options`.
@@ -36,17 +36,22 @@ class Stores:
     """Further checks of the options of `nfs`."""
     driver: str = "(?!)"
     """A pattern for other names, those of drivers."""
+    built_in: tuple[str, ...] = ("drbd",)
+    """The stores without options."""
+    section: str = "main"
+    """The section of `file` with the options."""
 
     def __call__(self, value: object) -> Store:
         """The store. Raises a finding for any other value."""
-        if value == "drbd":
-            return Store(kind="drbd")
-        todo = f"Write `drbd`, or one of {', '.join(self.external)} with its options: `{self.example}`."
+        if value in self.built_in:
+            return Store(kind=str(value))
+        either = "".join(f"`{name}` or " for name in self.built_in)
+        todo = f"Write {either}one of {', '.join(self.external)} with its options: `{self.example}`."
         if not isinstance(value, dict) or len(value) != 1:
-            raise wrong("bad-store", f"this is {kind(value)}, but must be `drbd` or one store with its options", todo)
+            raise wrong("bad-store", f"this is {kind(value)}, but must be {either}one store with its options", todo)
         ((name, options),) = value.items()
         if name not in self.external and not re.fullmatch(self.driver, str(name), re.ASCII):
-            known = ["drbd", *self.external]
+            known = [*self.built_in, *self.external]
             raise wrong("unknown-word", f"{quoted(name)} is not {self.what}", suggestion(str(name), known))
         if not isinstance(options, dict) or not all(isinstance(option, str) for option in options.values()):
             raise wrong("bad-store", f"the options of {name} must be a mapping from option names to text", todo)
@@ -66,7 +71,8 @@ class Stores:
             )
         if re.search("password|secret(?!_uuid)|_key$", option):
             means = "Cluster files are copied, mailed and committed, which would expose it."
-            todo = f"Write `settings: {{{self.file}: {{main: {{{option}: {{secret: NAME}}}}}}}}` for the service."
+            section = f"{{{self.section}: {{{option}: {{secret: NAME}}}}}}"
+            todo = f"Write `settings: {{{self.file}: {section}}}` for the service."
             raise wrong(
                 "secret-in-file", f"a cluster file must not contain secrets such as {quoted(option)}", todo, means
             )
@@ -111,6 +117,16 @@ VOLUMES = Stores(
     file="cinder.conf",
     driver=r"cinder\.volume\.drivers(\.\w+)+",
 )
+VOLUME_BACKUPS = Stores(
+    what="a store for backups of volumes",
+    external=("nfs", "rbd", "s3", "swift"),
+    example='{nfs: {export: "10.20.0.90:/backups"}}',
+    program="Cinder",
+    file="cinder.conf",
+    built_in=(),
+    section="DEFAULT",
+)
 
 Images = Annotated[Store | None, BeforeValidator(IMAGES)]
 Volumes = Annotated[Store | None, BeforeValidator(VOLUMES)]
+VolumeBackups = Annotated[Store | None, BeforeValidator(VOLUME_BACKUPS)]

@@ -87,6 +87,8 @@ def _edits(cluster: Cluster) -> Iterator[Edit]:
             yield f"the volume of {name} is smaller", ("services", name, "size")
         if isinstance(service, Database) and service.backup and "://" in service.backup.to:
             yield "backups aren't stored with those of the site", ("services", name, "backup")
+        if isinstance(service, BlockStorage) and service.backup:
+            yield f"volumes have no backups, because the lab has no {service.backup.kind}", ("services", name, "backup")
         for setting in _with_secrets(service.settings, ("services", name, "settings")):
             yield f"{name} has no `{setting[-1]}`, because its secret belongs to the site", setting
         if isinstance(service, Image | BlockStorage) and service.store and service.store.kind != "drbd":

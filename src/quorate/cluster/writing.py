@@ -14,6 +14,7 @@ from quorate.cluster.model import (
     BlockStorage,
     Bmc,
     Cluster,
+    ComputeNode,
     Database,
     Host,
     Image,
@@ -34,7 +35,7 @@ WIDEST = 60
 
 def spell(cluster: Cluster) -> dict[str, Any]:
     """The cluster as plain data with the keys of a cluster file. `loading.load` reads the same cluster from it."""
-    compute_nodes = {name: {"links": _links(node)} for name, node in cluster.compute_nodes.items()}
+    compute_nodes = {name: _node(node) for name, node in cluster.compute_nodes.items()}
     return {
         "cluster": cluster.name,
         "nodes": {name: _node(node) for name, node in cluster.nodes.items()},
@@ -56,11 +57,11 @@ def write(cluster: Cluster, origins: Mapping[Path, str]) -> str:
     return "".join(f"{line:{width}}  # {origins[path]}\n" if path in origins else f"{line}\n" for line, path in lines)
 
 
-def _node(node: Node) -> dict[str, Any]:
+def _node(node: Node | ComputeNode) -> dict[str, Any]:
     return {
         "links": _links(node),
-        "bmc": _bmc(node.bmc),
-        "data": node.data,
+        **({"bmc": _bmc(node.bmc)} if node.bmc else {}),
+        **({"data": node.data} if isinstance(node, Node) else {}),
         **({"rack": node.rack} if node.rack is not None else {}),
         **_needs({"power": node.power, "needs": node.needs}),
         **({"cards": {card: list(nics) for card, nics in node.cards.items()}} if node.cards else {}),
@@ -110,7 +111,7 @@ def _need(need: Need, *, all_of: bool = False) -> Any:
     return {"all" if need.count == len(of) else "any" if need.count == 1 else f"{need.count} of": of}
 
 
-def _figures(part: Node | FacilityPart) -> dict[str, str]:
+def _figures(part: Host | FacilityPart) -> dict[str, str]:
     figures = {"mtbf": part.mtbf, "mttr": part.mttr}
     return {word: units.write_duration(value) for word, value in figures.items() if value is not None}
 
@@ -161,6 +162,8 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
         written = service.backup.model_dump()
         written |= {key: units.write_duration(written[key]) for key in ("every", "keep") if written[key]}
         spelled |= {"backup": {key: value for key, value in written.items() if value}}
+    if isinstance(service, BlockStorage) and service.backup:
+        spelled |= {"backup": {service.backup.kind: service.backup.options}}
     if isinstance(service, NetworkService) and service.provider_networks:
         networks = {name: _provider_network(network) for name, network in service.provider_networks.items()}
         spelled |= {"provider_networks": networks, "gateways": list(service.gateways)}

@@ -188,8 +188,7 @@ class Authority:
         issuing, issuer = self._issuer(name, names)
         private = ec.generate_private_key(ec.SECP256R1())
         alternatives = [*map(x509.IPAddress, names.complete.addresses), *map(x509.DNSName, names.names)]
-        # Brokers are also clients of each other.
-        usages = [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
+        usages = [ExtendedKeyUsageOID.SERVER_AUTH, *([ExtendedKeyUsageOID.CLIENT_AUTH] if names.for_clients else [])]
         identifier = x509.AuthorityKeyIdentifier.from_issuer_public_key(issuing.public_key())
         life = min(life, issuer.not_valid_after_utc - self._now)
         certificate = (

@@ -27,6 +27,8 @@ class Names:
     names: tuple[str, ...] = ()
     also: tuple[IPv4Address, ...] = ()
     """More addresses in the certificates that Quorate issues. An operator's own may lack them."""
+    for_clients: bool = True
+    """Whether its holder can also log in with it. Brokers, for example, are clients of each other."""
 
     def __str__(self) -> str:
         return " and ".join([*map(str, self.addresses), *self.names])

@@ -7,6 +7,7 @@ In `FILE.quorate/tls-internal/`, and on the hosts under /etc/quorate/tls:
 
     ca.pem, ca.key  the CA, and its key, which is only on this machine
     SERVICE.pem     the certificate and key of a service, the same on all its hosts
+    console.pem     those of the servers' consoles, on compute nodes (`quorate.services.console`)
 """
 
 from datetime import datetime
@@ -31,4 +32,5 @@ def certificates_of(cluster: Cluster) -> dict[str, Names]:
     """The certificate of each service: the database's is valid for its address, those of API servers for its name."""
     services = cluster.services
     wanted = {name: Names((), (name,)) for name, body in services.declared().items() if isinstance(body, Api)}
+    wanted |= {"console": Names((), ("console",), for_clients=False)} if cluster.compute_nodes else {}
     return wanted | ({"database": Names((services.database.vip.ip,))} if services.database else {})

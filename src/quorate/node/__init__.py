@@ -24,6 +24,7 @@ galera_state    tells HAProxy and the other nodes the state of this node's Maria
 database_plugin lets OpenStack's services wait for the database
 compute_api     Nova's APIs, loaded once for all their processes
 compute_workers Nova's conductor and scheduler, loaded once for both
+lost_builds     gives servers whose creation was interrupted the state ERROR
 compute_node    nova-compute, which waits until Placement and Identity have a server
 hang_timer      ends a conductor, scheduler or engine that hangs
 watchdog        ends suspended processes of OVN, Open vSwitch and the hypervisor

@@ -12,10 +12,12 @@ image                  Glance, and the storage of its images
 placement              Placement
 compute                Nova's control plane
 hypervisor             the programs of compute nodes
+console                consoles of servers: Nova's proxy, and TLS for QEMU's VNC
 network                Neutron's server
 chassis                Open vSwitch and OVN's controller, for compute nodes and gateways
 block_storage          Cinder, and the store of its volumes
 iscsi_targets          volumes of Cinder on a replicated volume group, exported over iSCSI
+volume_backups         Cinder's backup service
 initiator              the iSCSI initiator of compute nodes
 orchestration          Heat
 dashboard              Horizon

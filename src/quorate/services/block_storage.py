@@ -15,7 +15,7 @@ one: a volume group with the name `GROUP`. It is used only if an operator create
 from dataclasses import replace
 
 from quorate.cluster.model import BlockStorage, Cluster, Store, is_replicated
-from quorate.services import external_stores, iscsi_targets, openstack
+from quorate.services import external_stores, iscsi_targets, openstack, volume_backups
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import Endpoint, Part, join
@@ -23,6 +23,7 @@ from quorate.services.programs import HANG_TIMER
 
 NAME = "block-storage"
 PORT = 8776
+CONFIG = "/etc/cinder/cinder.conf"
 STATE = "/var/lib/cinder"
 PACKAGES = "/usr/lib/python3/dist-packages/cinder"
 GROUP = "cinder-volumes"
@@ -48,7 +49,8 @@ def blueprint(block_storage: BlockStorage, cluster: Cluster) -> Part:
         )
     elif block_storage.store and block_storage.store.kind == "nfs":
         storage = Part(units=dict.fromkeys(block_storage.on, external_stores.PORT_MAPPER))
-    return join([storage, openstack.blueprint(service, block_storage.on, cluster)])
+    backups = volume_backups.clients(block_storage.backup, block_storage.on) if block_storage.backup else Part()
+    return join([storage, backups, openstack.blueprint(service, block_storage.on, cluster)])
 
 
 def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
@@ -58,7 +60,7 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
     return Service(
         name=NAME,
         project="cinder",
-        config="/etc/cinder/cinder.conf",
+        config=CONFIG,
         settings=settings(block_storage, cluster),
         packages=external_stores.CLIENTS.get(store.kind, ()) if store else (),
         programs=(
@@ -83,6 +85,7 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
                 single=True,
                 privileged=True,
             ),
+            *((volume_backups.PROGRAM,) if block_storage.backup else ()),
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "cinder", block_storage.on, migrate, "cinder", revisions),),
@@ -106,6 +109,7 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
             "enabled_backends": Default(name),
             # Seconds between two measurements of the free space. With LVM, each starts Python four times.
             "backend_stats_polling_interval": Default("300"),
+            **(volume_backups.settings(block_storage.backup) if block_storage.backup else {}),
         },
         **backend,
         # Locks between the processes of one host. The only volume service needs no others. Two APIs could only miss

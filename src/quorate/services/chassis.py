@@ -31,6 +31,8 @@ UNITS = (
 ID_FILE = "/etc/openvswitch/system-id.conf"
 TUNNELS = 6081
 """The UDP port of Geneve."""
+FAILOVER = 3.9
+"""Seconds from the power cut of a gateway until the next one forwards: the median in docs/measured.md."""
 ANY_ADDRESS = "0.0.0.0"  # noqa: S104  the kernel's tunnels accept packets to all addresses
 LONGEST_NAME = 15
 """Characters in the name of a network interface (IFNAMSIZ)."""

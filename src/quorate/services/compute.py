@@ -9,16 +9,17 @@ from dataclasses import replace
 
 from quorate import node
 from quorate.cluster.model import Api, Cluster
-from quorate.services import openstack, rabbitmq
+from quorate.services import console, openstack, rabbitmq
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
-from quorate.services.parts import Cell, Endpoint, File, Part, Secret
+from quorate.services.parts import Cell, Endpoint, File, Part, Secret, join
 
 NAME = "compute"
 PORT, METADATA_PORT = 8774, 8775
 CONFIG = "/etc/nova/nova.conf"
 ENTRY = "/usr/lib/quorate/compute_api.py"
 WORKERS = "/usr/lib/quorate/compute_workers.py"
+LOST_BUILDS = "/usr/lib/quorate/lost_builds.py"
 PACKAGES = "/usr/lib/python3/dist-packages/nova"
 
 NO_BROKERS = "none:///"
@@ -26,7 +27,7 @@ NO_BROKERS = "none:///"
 
 
 def blueprint(compute: Api, cluster: Cluster) -> Part:
-    """Nova's API, metadata API, conductor and scheduler on the nodes of `on`."""
+    """Nova's API, metadata API, conductor, scheduler and console proxy on the nodes of `on`."""
     first, second = cells(cluster)
     # Without `--local_cell`, `db sync` migrates cell 0, which it finds in the list of cells.
     api_sync, sync = ("nova-manage", "api_db", "sync"), ("nova-manage", "db", "sync")
@@ -36,7 +37,7 @@ def blueprint(compute: Api, cluster: Cluster) -> Part:
     # Both list their versions at `/` without a login.
     apis = (
         _api("api", "nova-api.service", "osapi_compute", PORT),
-        _api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT),
+        replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT), is_public=False),
     )
     workers = Program(
         "conductor",
@@ -54,14 +55,12 @@ def blueprint(compute: Api, cluster: Cluster) -> Part:
         project="nova",
         config=CONFIG,
         settings=settings(cluster),
-        programs=(
-            *apis,
-            workers,
-        ),
+        programs=(*apis, workers, console.PROXY),
         packages=("nova-scheduler",),
         files=(
             File(ENTRY, (node.source("compute_api"),), restarts=tuple(api.unit for api in apis)),
             File(WORKERS, (node.source("compute_workers"),), mode=0o755, restarts=(workers.unit, apis[0].unit)),
+            File(LOST_BUILDS, (node.source("lost_builds"),), restarts=(workers.unit, apis[0].unit)),
         ),
         databases=("api_database", "database"),
         messaging=True,
@@ -73,7 +72,7 @@ def blueprint(compute: Api, cluster: Cluster) -> Part:
         endpoints=(Endpoint("compute", "nova", "Compute", f"{openstack.public_url(PORT, cluster)}/v2.1"),),
         accounts=(openstack.account(NAME, "nova", is_admin=True),),
     )
-    return openstack.blueprint(service, compute.on, cluster)
+    return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
 
 
 def _api(name: str, unit: str, module: str, port: int) -> Program:

@@ -137,8 +137,9 @@ def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections:
 
 def _listeners(host: str, cluster: Cluster, backends: tuple[Backend, ...]) -> tuple[Listener, ...]:
     internal = str(cluster.internal_address(host))
+    ports = {each.port: Reach.CLIENTS if each.is_public else Reach.NETWORK for each in backends}
     return (
-        *(Listener(each.port, str(cluster.front.ip), "haproxy", Reach.CLIENTS, user="haproxy") for each in backends),
+        *(Listener(port, str(cluster.front.ip), "haproxy", reach, user="haproxy") for port, reach in ports.items()),
         Listener(STATISTICS_PORT, internal, "haproxy", Reach.NETWORK, user="haproxy"),
         Listener(STATISTICS_PORT, "127.0.0.1", "haproxy", Reach.HOST, user="haproxy"),
     )
@@ -242,10 +243,22 @@ frontend statistics
 """
 
 
+CONSOLE_FRONTEND = """\
+    # Its URLs contain tokens.
+    no log
+"""
+CONSOLE_BACKEND = """\
+    timeout tunnel 1h
+    # The server starts a process for each connection, so checks are slow and rare.
+    timeout connect 5s
+    timeout check 5s
+"""
+
+
 def _backend(backend: Backend, cluster: Cluster) -> str:
     limit = f" maxconn {backend.max_requests}" if backend.max_requests else ""
     tls = f" ssl verify required ca-file {INTERNAL_CA} verifyhost {backend.certificate}"
-    interval = " inter 2s" if backend.moves else ""
+    interval = " inter 2s" if backend.moves else " inter 60s downinter 10s" if backend.is_console else ""
     servers = "".join(
         f"    server {host} {address}{interval}{limit}{tls}{CUT_OFF}\n" for host, address in backend.servers.items()
     )
@@ -261,9 +274,10 @@ frontend {backend.name}
     http-request del-header X-Forwarded-Prefix
     http-request set-header X-Forwarded-Proto https
     option forwardfor
-    default_backend {backend.name}
+{CONSOLE_FRONTEND if backend.is_console else ""}    default_backend {backend.name}
 
 backend {backend.name}
+{CONSOLE_BACKEND if backend.is_console else ""}\
     # Asked as by a client: some services answer 400 to a host that they don't know.
     option httpchk
     http-check send meth GET uri {backend.check} ver HTTP/1.1 hdr Host {cluster.front.ip}:{backend.port} \

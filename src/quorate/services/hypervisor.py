@@ -8,7 +8,7 @@ A compute node isn't a member of the cluster. So systemd runs its programs, and 
 
 from quorate import node
 from quorate.cluster.model import Cluster
-from quorate.services import chassis, compute, initiator, network, openstack, ovn, own_files
+from quorate.services import chassis, compute, console, initiator, network, openstack, ovn, own_files
 from quorate.services.chassis import CONTROLLER, SWITCH
 from quorate.services.openstack import Service, Settings
 from quorate.services.own_settings import Default
@@ -54,6 +54,7 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
     return (
         File(openstack.CA, (Secret("tls-ca"),)),
         File(ovn.CERTIFICATE, (Secret(ovn.SECRET),), mode=0o600),
+        *console.qemu_files(LIBVIRT),
         *_nova(host, cluster),
         *initiator.files(host, cluster),
         File(PROGRAM, (node.source("compute_node"),), mode=0o755, restarts=(COMPUTE,)),
@@ -81,9 +82,11 @@ def settings(host: str, cluster: Cluster) -> Settings:
             **shared["DEFAULT"],
             "compute_driver": Default("libvirt.LibvirtDriver"),
             "my_ip": str(cluster.internal_address(host)),
+            "resume_guests_state_on_host_boot": Default("true"),
         },
         # The same account, without the secret of the metadata agents.
         "neutron": shared["placement"],
+        "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},
     }
 

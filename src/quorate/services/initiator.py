@@ -22,6 +22,9 @@ UNITS = (Unit(UNIT, enabled=True),)
 PING_INTERVAL, PING_TIMEOUT = 2, 3
 """Seconds between two pings on an idle connection, and until a missing answer ends the connection. Together they are
 shorter than a failover."""
+LOGIN_TIMEOUT = 5
+RECONNECT = 2 * LOGIN_TIMEOUT
+"""Seconds until a repaired path is in use: the attempt in progress may still time out."""
 COMMAND_TIMEOUT = 24 * 3600
 
 CONFIGURATION = f"""\
@@ -31,7 +34,7 @@ node.startup = manual
 node.leading_login = No
 # A server's requests wait for a lost connection without a limit.
 node.session.timeo.replacement_timeout = -1
-node.conn[0].timeo.login_timeout = 5
+node.conn[0].timeo.login_timeout = {LOGIN_TIMEOUT}
 node.conn[0].timeo.logout_timeout = 15
 node.conn[0].timeo.noop_out_interval = {PING_INTERVAL}
 node.conn[0].timeo.noop_out_timeout = {PING_TIMEOUT}

@@ -48,6 +48,8 @@ LVM = """\
 devices {
 	# The logical volume under DRBD has the same content as DRBD's device. LVM must not find the volume group there.
 	scan_lvs = 0
+	# A backup attaches a server's volume to this host. LVM must not activate the server's own volume groups.
+	global_filter = ["r|^/dev/disk/by-path/.*-iscsi-iqn.2010-10.org.openstack:|"]
 }
 """
 MODULES = "target_core_mod\ntarget_core_iblock\niscsi_target_mod\n"

@@ -150,8 +150,8 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
     resource = f"{service.name}-{program.name}"
     ini = f"/etc/quorate/uwsgi/{resource}.ini"
     is_worker = program in service.workers
-    # A worker restarts with the first program.
-    first = service.programs[0].unit if is_worker else ""
+    # A worker restarts with its leader.
+    first = service.leader(program).unit if is_worker else ""
     restarts = (program.unit, first) if first else (program.unit,)
     files = (
         File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini),), restarts=restarts),
@@ -187,7 +187,7 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
 def _clone(resource: str, service: Service, program: Program, cluster: Cluster) -> Clone:
     url = f"http://127.0.0.1:{program.port}{program.health}" if program.port else ""
     parameters = {"unit": program.unit, "url": url, "statuses": " ".join(map(str, program.alive))}
-    workers = service.workers if program is service.programs[0] else ()
+    workers = service.workers_of(program)
     if workers:
         parameters["workers"] = " ".join(worker.unit for worker in workers)
     works = any(not each.wsgi for each in (program, *workers))
@@ -276,6 +276,7 @@ def _backend(service: Service, program: Program, on: tuple[str, ...], cluster: C
         healthy=program.healthy,
         max_requests=threads - RESERVED_THREADS,
         moves=_moves(service),
+        is_public=program.is_public,
     )
 
 

@@ -266,6 +266,10 @@ class Backend:
     """The most requests that a server gets at a time. HAProxy queues the others. None: no limit."""
     moves: bool = False
     """Whether a single server is active, and checks have to find it after each move."""
+    is_public: bool = True
+    """False: only hosts on the front's own network can connect."""
+    is_console: bool = False
+    """Whether it has WebSockets that may be idle for long, tokens in its URLs, and a process for each connection."""
 
 
 @dataclass(frozen=True)

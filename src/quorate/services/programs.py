@@ -94,6 +94,10 @@ class Program:
     """Further environment variables on a small host, for a program without HTTP."""
     front_port: int = 0
     """The front's port for clients, if it differs from `port`."""
+    is_public: bool = True
+    """See `Backend`."""
+    beside: str = ""
+    """The name of a program with `single` that it runs beside, instead of the service's first one."""
 
 
 @dataclass(frozen=True)
@@ -133,8 +137,16 @@ class Service:
 
     @property
     def workers(self) -> tuple[Program, ...]:
-        """The programs that systemd runs wherever the first one runs."""
+        """The programs without a resource. systemd runs each wherever its leader runs."""
         return tuple(program for program in self.programs[1:] if not program.single)
+
+    def leader(self, worker: Program) -> Program:
+        """The program with a resource that a worker runs beside."""
+        return next((program for program in self.programs if program.name == worker.beside), self.programs[0])
+
+    def workers_of(self, leader: Program) -> tuple[Program, ...]:
+        """The workers beside a program."""
+        return tuple(worker for worker in self.workers if self.leader(worker) is leader)
 
 
 BY_CORES = f"""\
@@ -201,7 +213,7 @@ def unit(service: Service, program: Program, ini: str) -> str:
     rights = "" if program.privileged else "NoNewPrivileges=yes\n"
     restart = "# Whether and where to start again is Pacemaker's decision."
     if program in service.workers:
-        restart = f"# {service.programs[0].unit} starts it again (Upholds=)."
+        restart = f"# {service.leader(program).unit} starts it again (Upholds=)."
     return f"""\
 [Unit]
 Description=OpenStack {service.name} ({program.unit.removesuffix(".service")}), as Pacemaker says
@@ -248,12 +260,12 @@ ExecStart={command}"""
 
 def _relations(service: Service, program: Program) -> str:
     """How systemd runs the programs of a service together (systemd.unit(5))."""
-    first, workers = service.programs[0], service.workers
-    if program is first and workers:
+    if workers := service.workers_of(program):
         units = " ".join(worker.unit for worker in workers)
         why = "Pacemaker manages this unit alone. While it runs, systemd starts these, and again whenever one ends."
         return f"# {why}\nUpholds={units}\n"
-    if program in workers:
+    if program in service.workers:
+        first = service.leader(program)
         return f"# It starts after this unit, and stops with it.\nAfter={first.unit}\nPartOf={first.unit}\n"
     return ""
 

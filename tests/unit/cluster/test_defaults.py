@@ -149,4 +149,5 @@ def test_the_reference_has_every_key_in_its_section_and_no_other() -> None:
         if keys := {line.split("`")[1] for line in lines if line.startswith("| `")}:
             documented[title.strip()] = keys
     models = {".".join(path) or "Top-level keys": set(model.keys()) for path, model in SHAPE.items()}
+    assert models.pop("compute-nodes.NODE.bmc") == models["nodes.NODE.bmc"], "its section refers to that one"
     assert documented == models

@@ -126,7 +126,7 @@ def test_a_valid_file_has_no_findings() -> None:
         ((2, "same-address"), CLOUD.replace("[cmp1]", "{a: {links: {management: {address: 10.20.0.102}}}, b: }")),
         ((2, "address-outside"), CLOUD.replace("[cmp1]", "{a: {links: {storage: {address: 10.20.0.9}}}}")),
         ((2, "undeclared-network"), CLOUD.replace("[cmp1]", "{a: {links: {storge: }}}")),
-        ((2, "not-yet"), CLOUD.replace("[cmp1]", "{a: {bmc: {ipmi: 10.29.0.99}}}")),
+        ((2, "unknown-key"), CLOUD.replace("[cmp1]", "{a: {data: /dev/sdb}}")),
         ((5, "same-name"), CLOUD + "facility: {feeds: {cmp1: }}"),
         ((2, "unknown-key"), CLOUD.replace("[cmp1]", "{a: {data: /dev/sdb}}")),
         # Fencing

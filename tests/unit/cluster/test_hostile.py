@@ -76,9 +76,7 @@ def test_any_yaml_like_text(text: str) -> None:
     outcome(text.encode())
 
 
-KEYS = st.sampled_from(
-    sorted({key for model in SHAPE.values() for key in {*model.keys(), *model.later}} | {"ctl1", "password"})
-)
+KEYS = st.sampled_from(sorted(set().union(*(model.keys() for model in SHAPE.values())) | {"ctl1", "password"}))
 VALUES = st.sampled_from(
     (None, True, 0, -1, 3306, 10**30, "", "ctl1", "ctl2", "null", "30s", "0s", "1GiB", "10.20.0.11", "10.20.0.0/24")
 ) | st.sampled_from(

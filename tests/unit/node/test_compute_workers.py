@@ -50,6 +50,7 @@ def run(folder: Path, answer: str) -> subprocess.CompletedProcess[str]:
     for package in PACKAGES:  # otherwise one that is installed comes first
         (folder / package / "__init__.py").touch()
     (folder / "hang_timer.py").write_text("def install():\n    print('timer')\n")
+    (folder / "lost_builds.py").write_text("def install():\n    print('task')\n")
     (folder / "entry.py").write_text(node.source("compute_workers"))
     argv, environment = [sys.executable, folder / "entry.py"], {"ANSWER": answer}
     return subprocess.run(argv, env=environment, capture_output=True, text=True, timeout=60)
@@ -68,6 +69,7 @@ def test_both_start_whether_placement_has_a_server_or_not(tmp_path: Path, answer
     assert done.stdout.splitlines() == [
         "loaded",
         "timer",
+        "task",
         f"nova-conductor {found}",
         "started conductor 2",
         f"nova-scheduler {found}",

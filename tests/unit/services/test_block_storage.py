@@ -129,3 +129,23 @@ def test_compute_nodes_need_a_link_to_the_volumes() -> None:
     with pytest.raises(ClusterFileError, match="cmp1 has no link to storage"):
         load((text % "").encode(), "cloud.yaml")
     load((text % "storage: {}").encode(), "cloud.yaml")
+
+
+def test_the_backup_service_moves_with_the_volume_service(replicated: Part) -> None:
+    site = cluster("{store: drbd, backup: {nfs: {export: 'a:/backups'}}}")
+    built = part("block-storage", site)
+    assert [each.id for each in built.resources] == [each.id for each in replicated.resources]
+    workers = {each.primitive.id: each.primitive.parameters.get("workers") for each in clones(built)}
+    assert workers["block-storage-volume"] == "cinder-backup.service"
+    assert workers["block-storage-api"] == "cinder-scheduler.service"
+    assert "backup_share = a:/backups\n" in configuration(built)
+    assert load(write(site, {}).encode(), "again.yaml") == site
+
+
+@pytest.mark.parametrize(
+    ("backup", "what"),
+    [("drbd", "must be one store"), ("{nfs: {}}", "`export`"), ("{s3: {backup_s3_store_secret_key: a}}", "DEFAULT")],
+)
+def test_a_wrong_store_for_backups(backup: str, what: str) -> None:
+    with pytest.raises(ClusterFileError, match=what):
+        cluster(f"{{backup: {backup}}}")

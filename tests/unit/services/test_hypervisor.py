@@ -5,12 +5,14 @@ import re
 import shlex
 import subprocess
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
 
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
+from quorate.credentials import internal
 from quorate.design import secret_names, work_out
 from quorate.services import compute, hypervisor
 
@@ -52,13 +54,14 @@ def test_compute_nodes_change_nothing_on_controllers() -> None:
     with_them, without = work_out(cluster()), work_out(WITHOUT)
     assert list(with_them.compute_hosts) == ["cmp1", "cmp2"]
     assert replace(with_them, compute_hosts={}) == without
-    assert secret_names(cluster()) == secret_names(WITHOUT)
+    assert {*secret_names(cluster())} ^ {*secret_names(WITHOUT)} == {"internal-console"}
 
 
-def test_only_nova_and_root_can_read_its_secrets() -> None:
+def test_only_root_and_its_program_can_read_a_secret() -> None:
     for file in work_out(cluster()).compute_hosts["cmp1"].files:
-        if "<" in text(file) and text(file) != "<tls-ca>":
-            assert (file.mode, file.owner, file.group) in ((0o600, "root", "root"), (0o640, "root", "nova")), file.path
+        if "<" in text(file) and text(file) not in ("<tls-ca>", "<internal-ca>"):
+            group = "libvirt-qemu" if text(file) == "<internal-console>" else "nova"
+            assert (file.mode, file.owner, file.group) in ((0o600, "root", "root"), (0o640, "root", group)), file.path
 
 
 def test_nova_compute_gets_no_database() -> None:
@@ -109,3 +112,17 @@ def test_each_compute_node_has_a_name_of_its_own_for_targets() -> None:
 
 def test_writes_to_volumes_wait_for_a_failover_without_a_limit() -> None:
     assert "\nnode.session.timeo.replacement_timeout = -1\n" in files()["/etc/iscsi/iscsid.conf"]
+
+
+def test_only_controllers_can_log_in_to_consoles(tmp_path: Path) -> None:
+    authority = internal.authority(tmp_path, cluster(), datetime.now(UTC))
+    authority.settle()
+
+    def is_valid(name: str, purpose: str) -> bool:
+        argv = ["openssl", "verify", "-CAfile", authority.ca, "-purpose", purpose, authority.folder / f"{name}.pem"]
+        return subprocess.run(argv, capture_output=True).returncode == 0
+
+    assert "vnc_tls_x509_verify = 1" in files()["/etc/libvirt/qemu.conf"]
+    assert is_valid("compute", "sslclient")
+    assert is_valid("console", "sslserver")
+    assert not is_valid("console", "sslclient")

@@ -105,7 +105,7 @@ def test_it_listens_and_is_monitored_on_internal_addresses(whole: Cluster, name:
 @pytest.mark.parametrize("name", ALL)
 def test_the_front_reserves_threads_for_monitors(whole: Cluster, name: str) -> None:
     built = part(name, whole)
-    for backend in built.backends:
+    for backend in (each for each in built.backends if not each.is_console):
         port = next(iter(backend.servers.values())).partition(":")[2]
         written = (text(file) for file in built.files["ctl1"] if file.path.startswith("/etc/quorate/uwsgi/"))
         ini = next(each for each in written if f":{port}\n" in each)
@@ -124,7 +124,7 @@ def test_its_servers_have_the_certificate_that_haproxy_expects(whole: Cluster, n
         for address, certificate, key in re.findall(r"^https-socket = (.*),(.*),(.*)$", inis, re.MULTILINE)
     }
     assert built.backends
-    for backend in built.backends:
+    for backend in (each for each in built.backends if not each.is_console):
         for path in listening[backend.servers["ctl1"]]:
             assert files[path].content == (Secret(f"internal-{backend.certificate}"),)
 
@@ -342,7 +342,7 @@ def test_all_services_make_one_design(whole: Cluster) -> None:
     ids = [resource.id for built in declared for resource in built.resources]
     assert len(ids) == len(set(ids))
     ports = [backend.port for built in declared for backend in built.backends]
-    assert sorted(ports) == [443, 5000, 8004, 8774, 8775, 8776, 8778, 9292, 9696]
+    assert sorted(ports) == [443, 5000, 6080, 8004, 8774, 8775, 8776, 8778, 9292, 9696]
     names = [backend.name for built in declared for backend in built.backends]
     assert len(names) == len(set(names))
 
@@ -372,7 +372,7 @@ def test_a_changed_file_restarts_all_programs_that_read_it(whole: Cluster) -> No
     for host in work_out(whole).hosts.values():
         files = {file.path: file for file in host.files}
         assert len(files) == len(host.files)
-        nova = ("nova-api.service", "nova-api-metadata.service", "nova-conductor.service")
+        nova = ("nova-api.service", "nova-api-metadata.service", "nova-conductor.service", "nova-novncproxy.service")
         assert files["/etc/nova/nova.conf"].restarts == nova
     design = work_out(whole)
     for unit in nova:
