@@ -31,6 +31,7 @@ from quorate.proof.evidence import Documents, Evidence, designed, read
 from quorate.proof.lint.run import Finding
 from quorate.proof.scheduler.changes import Reaction, Verb, change_of, predict_change
 from quorate.proof.services import Service
+from quorate.proof.unmanaged import Unmanaged, predictions
 
 
 class Form(enum.StrEnum):
@@ -51,6 +52,7 @@ class Subject:
     waivers: tuple[Waiver, ...] = ()
     topology: "Topology | None" = None
     """Only for a cluster file: no other input describes power, racks and switches."""
+    unmanaged: tuple[Unmanaged, ...] = ()
 
     def examined(self) -> Examined:
         """Runs the complete check."""
@@ -168,7 +170,7 @@ def check(
     if what is not None:
         _what_if(what, subject, output)
         return
-    examined = subject.examined()
+    examined = replace(subject.examined(), unmanaged=subject.unmanaged)
     if output is not Form.TEXT:
         _warn_if_incomplete(examined)
     match output:
@@ -316,7 +318,8 @@ def _of_file(path: Path) -> Subject:
     )
     takeovers = {each.service: Takeover(each.expected, "the time budget") for each in times if each.failure == "node"}
     found = topology.study(cluster, design, takeovers=takeovers, today=_today())
-    return replace(subject, topology=Topology(loaded, str(path), found, takeovers))
+    outside = tuple(predictions(cluster, design))
+    return replace(subject, topology=Topology(loaded, str(path), found, takeovers), unmanaged=outside)
 
 
 def _of_documents(documents: Documents) -> Subject:

@@ -36,6 +36,7 @@ def show(examined: Examined) -> None:
     console.print(f"Cluster [bold]{escape(evidence.name or 'without a name')}[/bold]: {escape(nodes)}\n")
     _findings(console, examined.findings)
     _failures(console, examined)
+    _unmanaged(console, examined)
     _times(console, examined)
     _margins(console, examined)
     warnings = len(examined.findings) - examined.errors
@@ -84,6 +85,16 @@ def _failures(console: Console, examined: Examined) -> None:
         console.print(f"  No effect on services: {escape(', '.join(untouched))}.")
     if any(not each.quorate for each in examined.predictions) and not _goes_on(examined.evidence):
         console.print("  [dim]Without quorum no service recovers. This is by design: it prevents split brain.[/dim]")
+    console.print()
+
+
+def _unmanaged(console: Console, examined: Examined) -> None:
+    if not examined.unmanaged:
+        return
+    console.print("[bold]Predicted effect of failures outside Pacemaker[/bold]")
+    width = max(len(each.failure) for each in examined.unmanaged)
+    for each in examined.unmanaged:
+        console.print(f"  {each.failure:{width}}  {each.effect}\n  {'':{width}}  [dim]{each.recovery}[/dim]")
     console.print()
 
 
@@ -271,6 +282,7 @@ def as_json(examined: Examined, topology: dict[str, Any] | None = None) -> str:
                 }
                 for each in examined.budgets
             ],
+            "unmanaged": [vars(each) for each in examined.unmanaged],
             "topology": topology,
             "not_looked_at": examined.unseen,
             "notes": [*examined.notes, *filter(None, [examined.incomplete])],

@@ -8,6 +8,7 @@ dependencies          the dependency graph of a cluster file, and which few part
 scheduler             what Pacemaker's own scheduler would do after each failure
 services              what counts as one service in a cluster that others built
 budget                how long a takeover takes, part by part, against the objective
+unmanaged             failures of compute nodes, gateways and programs that Pacemaker doesn't manage
 prediction_findings   what predictions and time budget mean, as findings
 site_findings         a network that the nodes share with clients; backups that are missing or in the wrong place
 check                 all of it for one cluster

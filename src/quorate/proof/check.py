@@ -17,6 +17,7 @@ from quorate.proof.prediction_findings import Predicted
 from quorate.proof.scheduler import Effect, Failure, Prediction, Scheduler, Unpredictable
 from quorate.proof.scheduler.returning import Return, returns
 from quorate.proof.services import Service
+from quorate.proof.unmanaged import Unmanaged
 
 MOST_FAILURES = 2000
 """The maximum number of predicted failures. A note reports the rest."""
@@ -39,6 +40,8 @@ class Examined:
     notes: tuple[str, ...]
     incomplete: str = ""
     """Why no failures were predicted: the scheduler isn't installed, or rejects the CIB. So nothing is clean."""
+    unmanaged: tuple[Unmanaged, ...] = ()
+    """Predictions for the parts outside Pacemaker, if the cluster has a cluster file."""
 
     @property
     def errors(self) -> int:

@@ -71,10 +71,12 @@ class MachineGraph:
 def machine_graph(design: Design, cluster: Cluster) -> MachineGraph:
     """The part of the graph below the services."""
     builder = Builder(cluster, design=design)
-    alive = {name: builder.alive(name) for name in cluster.nodes}
+    alive = {name: builder.alive(name) for name in cluster.all_hosts}
     bmcs = {name: builder.bmc(name) for name in cluster.nodes}
     links = {
-        (name, network): builder.link(name, network) for name, node in cluster.nodes.items() for network in node.links
+        (name, network): builder.link(name, network)
+        for name, node in cluster.all_hosts.items()
+        for network in node.links
     }
     gateways = {
         network.name: builder.need(f"gateway of {network.name}", network.gateway)

@@ -32,13 +32,13 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Interface
 
 from quorate.cluster.facility import Kind, Need
-from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Image, Messaging, Network, Use
+from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Image, Messaging, Network, NetworkService, Use
 from quorate.cluster.service_checks import DEPENDS_ON
 from quorate.design.model import Design
 from quorate.proof.dependencies.cutsets import cut_sets
 from quorate.proof.dependencies.hardware import Hardware
-from quorate.proof.dependencies.tree import BALANCED, QUORUM, Tree
-from quorate.services import links
+from quorate.proof.dependencies.tree import BALANCED, FLOATING_IPS, NEW_SERVERS, QUORUM, Tree
+from quorate.services import links, ovn
 from quorate.services.database import ADDRESS
 from quorate.services.front import ADDRESS as FRONT
 from quorate.services.parts import Location, Primitive
@@ -52,6 +52,12 @@ def build(design: Design, cluster: Cluster) -> Tree:
     """The graph of a cluster file and its design."""
     builder = Builder(cluster, design=design)
     tops = {name: builder.service(name) for name in cluster.services.declared()}
+    if cluster.compute_nodes:
+        tops[NEW_SERVERS] = builder.chassis(NEW_SERVERS, "compute node", tuple(cluster.compute_nodes))
+    if (network := cluster.services.network) and network.gateways:
+        tops[FLOATING_IPS] = builder.chassis(FLOATING_IPS, "gateway", network.gateways)
+        builder.active[FLOATING_IPS] = network.gateways
+        builder.left_out.append("the interfaces and switches of provider networks")
     tops |= {name: builder.goal(name, goal) for name, goal in cluster.facility.goals.items()}
     return Tree(
         gates=builder.gates,
@@ -128,11 +134,24 @@ class Builder(Hardware):
                 children += [*self.pair(name, on, self.cluster.networks_for(Use.SSH)[0]), self.front()]
             case BlockStorage(vip=IPv4Interface() as vip, on=on):
                 children += [*self.pair(name, on, self._network_of(vip)), self.front()]
+            case NetworkService(on=on):
+                databases = self.brokers("OVN", ovn.hosts(service, self.cluster), "database servers")
+                children += [self.instances(name, on), databases, self.front()]
             case Api(on=on):
                 children += [self.instances(name, on), self.front()]
                 if isinstance(service, Image | BlockStorage) and service.store:
                     self.left_out.append(f"the {service.store.kind} store of {name}")
         return self.gate(gate, f"{name} is down", children)
+
+    def chassis(self, name: str, kind: str, hosts: Sequence[str]) -> str:
+        """One of these hosts is enough, if it has its link for tunnels. They need neither quorum nor fencing."""
+        internal = self.cluster.networks_for(Use.SSH)[0].name
+        for host in hosts:
+            children = [self.alive(host), self.link(host, internal)]
+            self.left[name, host] = self.gate(f"chassis {host}", f"{host} is unreachable", children)
+        lost = [self.left[name, host] for host in hosts]
+        every = self.gate(f"hosts of {name}", f"no {kind} is left", lost, len(lost), code="replicas-together")
+        return self.gate(f"service {name}", f"{name} are unavailable", [every])
 
     def goal(self, name: str, goal: Need) -> str:
         """A goal of the cluster file."""
@@ -203,11 +222,11 @@ class Builder(Hardware):
         words = f"no two other nodes reach each other on {network.name}"
         return self.gate(gate, words, others, max(len(others) - 1, 1))
 
-    def brokers(self, name: str, on: Sequence[str]) -> str:
+    def brokers(self, name: str, on: Sequence[str], kind: str = "brokers") -> str:
         """A majority of brokers that reach each other is needed."""
         self.active[name] = ()
         hosts = [self._instance(name, node) for node in on]
-        words = f"{name} has no majority of its brokers"
+        words = f"{name} has no majority of its {kind}"
         return self.gate(f"brokers {name}", words, hosts, len(hosts) - len(hosts) // 2, code="replicas-together")
 
     def routed(self, name: str, on: Sequence[str], network: Network) -> Iterator[str]:
@@ -298,9 +317,10 @@ def _fences(resource: Primitive, node: str) -> bool:
 def _undeclared(cluster: Cluster) -> Iterator[str]:
     """The gaps of the cluster file, for the user."""
     nodes = list(cluster.nodes.values())
+    hosts = [host for name, host in cluster.all_hosts.items() if name not in cluster.facility.parts]
     for description, missing in {
-        "the power supply of {}": [node.name for node in nodes if not node.power],
-        "the racks of {}": [node.name for node in nodes if not node.rack],
+        "the power supply of {}": [host.name for host in hosts if not host.power],
+        "the racks of {}": [host.name for host in hosts if not host.rack],
         "the switches of the BMCs of {}": [node.name for node in nodes if not node.bmc.via],
     }.items():
         if missing:

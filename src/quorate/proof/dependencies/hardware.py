@@ -7,7 +7,7 @@ from datetime import timedelta
 from quorate.cluster.facility import FacilityPart, Kind, Need, figures
 from quorate.cluster.facility_defaults import NAMED_BY
 from quorate.cluster.findings import Path
-from quorate.cluster.model import Cluster, Link, Node, Use
+from quorate.cluster.model import Cluster, Host, Link, Use
 from quorate.cluster.schema_facility import SECTIONS
 from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.cutsets import Gate
@@ -62,8 +62,11 @@ class Hardware:
 
     def up(self, name: str) -> str:
         """A working part of the facility, with its dependencies."""
-        if name in self.cluster.nodes:
+        if name in self.cluster.nodes or name in self.cluster.compute_nodes:
             return self.alive(name)
+        return self._part(name)
+
+    def _part(self, name: str) -> str:
         if (gate := f"up {name}") in self.gates:
             return gate
         part = self.cluster.facility.parts[name]
@@ -111,8 +114,11 @@ class Hardware:
         """A running node."""
         if (gate := f"alive {name}") in self.gates:
             return gate
-        node = self.cluster.nodes[name]
-        children = [self.leaf(name, Kind.NODE, ("nodes", name), node=name, mtbf=node.mtbf, mttr=node.mttr)]
+        node, place = self.cluster.host(name), self.cluster.place_of(name)
+        if name in self.cluster.facility.parts:  # a compute node that is also written as a machine
+            children = [self._part(name)]
+        else:
+            children = [self.leaf(name, Kind.NODE, place, node=name, mtbf=node.mtbf, mttr=node.mttr)]
         if node.rack:
             children.append(self.cool(node.rack))
         for word, need in (("power", node.power), ("needs", node.needs)):
@@ -124,7 +130,7 @@ class Hardware:
         """The link of a node to a network, without the node itself."""
         if (gate := f"link {name} {network}") in self.gates:
             return gate
-        node = self.cluster.nodes[name]
+        node = self.cluster.host(name)
         link = node.links[network]
         children = [self._interfaces(node, link)]
         if link.via:
@@ -133,8 +139,8 @@ class Hardware:
             children.append(self.leaf(network, Kind.NETWORK, ("networks", network), known=False))
         return self.gate(gate, f"{name} has no link to {network}", children)
 
-    def _interfaces(self, node: Node, link: Link) -> str:
-        path: Path = ("nodes", node.name, "links", link.network)
+    def _interfaces(self, node: Host, link: Link) -> str:
+        path: Path = (*self.cluster.place_of(node.name), "links", link.network)
         if not link.nics:
             return self.leaf(f"{node.name}:{link.network}", Kind.NIC, path, node=node.name)
         shared = adapters.of(node)

@@ -25,10 +25,11 @@ from quorate.proof.dependencies.cutsets import CutSets, Gate, cut_sets
 from quorate.proof.dependencies.downtime import Downtime, Share, Takeover
 from quorate.proof.dependencies.faulttree import build
 from quorate.proof.dependencies.topology_rules import RULES
-from quorate.proof.dependencies.tree import Tree
+from quorate.proof.dependencies.tree import FLOATING_IPS, NEW_SERVERS, Tree
 from quorate.proof.dependencies.why import Why, causes, explain
 from quorate.proof.evidence import Spot
 from quorate.proof.lint.run import Finding
+from quorate.services import chassis
 
 
 @dataclass(frozen=True)
@@ -123,10 +124,12 @@ def findings(
 
 def _takeovers(cluster: Cluster, measured: Mapping[str, Takeover]) -> dict[str, Takeover]:
     """The measured failover times, or else the objectives."""
-    return {
+    objectives = {
         name: Takeover(objective.downtime.total_seconds(), "not measured: the objective")
         for name, objective in cluster.objectives.items()
-    } | dict(measured)
+    }
+    gateways, servers = Takeover(chassis.FAILOVER, "measured for gateways"), Takeover(0, "servers don't fail over")
+    return {**objectives, FLOATING_IPS: gateways, NEW_SERVERS: servers, **measured}
 
 
 # Single parts
@@ -311,7 +314,10 @@ def what_if(found: Study, failed: Sequence[str]) -> list[Consequence]:
         more = sorted((now - before - set(failed)), key=lambda part: (-tree.parts[part].unavailability, part))
         takeover = found.downtime[name].takeover
         moved = _moved(tree, name, down)
-        if moved:
+        if moved and name == NEW_SERVERS:
+            what = f"start on the other compute nodes; the servers on {_listed(moved)} are down until the repair"
+            consequences.append(Consequence(name, "less redundancy", what))
+        elif moved:
             what = f"fails over if {' or '.join(moved)} is active, in about {takeover.seconds:g} s ({takeover.source})"
             what += f"; then one more failure takes it down: {_listed(more)}" if more else ""
             consequences.append(Consequence(name, "takeover", what, seconds=takeover.seconds))
@@ -352,7 +358,8 @@ def _outage(tree: Tree, name: str, failed: Sequence[str]) -> Consequence:
 def _moved(tree: Tree, name: str, down: set[str]) -> list[str]:
     """The lost nodes on which the service, or one on which it depends, may have been active."""
     groups = {*downtime.required_services(name)} | ({"front"} if downtime.behind_front(tree, name) else set())
-    return [node for node in tree.members if any(tree.left.get((group, node)) in down for group in groups)]
+    hosts = dict.fromkeys((*tree.members, *(node for _, node in tree.left)))
+    return [node for node in hosts if any(tree.left.get((group, node)) in down for group in groups)]
 
 
 def _without(tree: Tree, down: set[str]) -> dict[str, Gate]:

@@ -11,6 +11,8 @@ from quorate.proof.dependencies.cutsets import Gate
 
 QUORUM, BALANCED = "the quorum", "the front"
 """Names of gates that other modules use. No part can have such a name, because of the space."""
+NEW_SERVERS, FLOATING_IPS = "new servers", "floating IPs"
+"""What needs a compute node, and what needs a gateway. The graph treats both like services."""
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,58 @@
+"""Predictions for the parts of a cloud that Pacemaker doesn't manage, so that its scheduler knows nothing of them."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from quorate.cluster.model import Cluster, is_replicated
+from quorate.design.model import Design
+from quorate.services import chassis, console, hypervisor, initiator, ovn, volume_backups, watchdog
+from quorate.services.programs import INTERVAL_OF_SEVERAL
+from quorate.services.slow_nodes import stretched
+
+OTHERS = "those on the other nodes continue; its own work in progress fails"
+NO_CHANGES = "the host's servers keep running, but can't be created or changed"
+NO_PORTS = "existing ports of the host keep working; changes wait"
+EFFECTS = {
+    **{each.unit: "the other two servers continue; traffic isn't affected" for each in ovn.DATABASES},
+    ovn.NORTHD: "changes of networks wait until another one is active; traffic isn't affected",
+    "ovsdb-server.service": NO_PORTS,
+    "ovn-controller.service": f"{NO_PORTS}, and so does DHCP",
+    "ovs-vswitchd.service": "traffic of the host's servers is interrupted; its routers fail over",
+    hypervisor.LIBVIRT: NO_CHANGES,
+    hypervisor.COMPUTE: NO_CHANGES,
+    hypervisor.METADATA: "the host's servers get no metadata",
+    console.PROXY.unit: "its consoles close, and can be opened again at once",
+    volume_backups.PROGRAM.unit: "running backups of volumes fail",
+}
+"""By unit, where it isn't `OTHERS`."""
+
+
+@dataclass(frozen=True)
+class Unmanaged:
+    """The effect of one failure."""
+
+    failure: str
+    effect: str
+    recovery: str
+    seconds: float | None
+    """The time in `recovery`; None if it lasts until a repair."""
+
+
+def predictions(cluster: Cluster, design: Design) -> Iterator[Unmanaged]:
+    """All single failures of compute nodes, gateways, the path to the volumes, and programs without a resource."""
+    network, storage = cluster.services.network, cluster.services.block_storage
+    if cluster.compute_nodes:
+        yield Unmanaged("a compute node", "its servers stop", "they start again with the node", None)
+    if network and network.gateways:
+        seconds = chassis.FAILOVER if len(network.gateways) > 1 else None
+        recovery = f"they fail over in about {seconds:g} s" if seconds else "there is no other gateway"
+        yield Unmanaged("a gateway", "its routers and floating IPs are interrupted", recovery, seconds)
+    if cluster.compute_nodes and storage and is_replicated(storage):
+        recovery = f"they continue within {initiator.RECONNECT} s after the repair"
+        yield Unmanaged("the iSCSI path", "writes of servers wait, without an error", recovery, None)
+    units = {unit.name: unit for host in design.all_hosts.values() for unit in host.units}
+    for name, unit in units.items():
+        if unit.watched or unit.beside:
+            seconds = 2 * watchdog.INTERVAL if unit.watched else stretched(INTERVAL_OF_SEVERAL, cluster)
+            recovery = f"restarted when it ends, or is suspended for up to {seconds:g} s"
+            yield Unmanaged(name.removesuffix(".service"), EFFECTS.get(name, OTHERS), recovery, seconds)

@@ -1,0 +1,91 @@
+"""Compute nodes and gateways in the dependency graph, and predictions for programs without a resource."""
+
+import pytest
+
+from quorate.cluster.findings import ClusterFileError
+from quorate.cluster.loading import load
+from quorate.cluster.writing import write
+from quorate.design import work_out
+from quorate.proof import services, unmanaged
+from quorate.proof.budget import budgets
+from quorate.proof.dependencies.damage import machine_graph
+from quorate.proof.dependencies.topology import study, what_if
+from quorate.proof.dependencies.tree import FLOATING_IPS, NEW_SERVERS
+from quorate.proof.evidence import designed, read
+
+FILE = """\
+cluster: cloud
+nodes: [ctl1, ctl2, ctl3]
+compute-nodes:
+  cmp1: {rack: r1, power: a, links: {management: {via: s1}}, bmc: {ipmi: 10.29.0.101}}
+  cmp2: {%s}
+services:
+  {database: , messaging: , identity: , image: , placement: , compute: , block-storage: {store: drbd},
+   network: {provider_networks: {public: {nic: ext0}}}}
+facility: {racks: {r1: , r2: }, feeds: {a: , b: }, switches: {s1: }, machines: {%s}}
+"""
+
+
+def cloud(second="rack: r2, power: b", machines=""):
+    return load((FILE % (second, machines)).encode(), "cloud.yaml")
+
+
+@pytest.mark.parametrize(
+    ("second", "machines", "parts"),
+    [
+        ("rack: r2, power: [a, b]", "", set()),
+        ("rack: r1, power: b", "", {"r1"}),
+        ("rack: r2, power: a", "", {"a"}),
+        ("links: {management: {via: s1}}", "", {"s1"}),
+        ("", "cmp2: {rack: r1}", {"r1"}),
+    ],
+)
+def test_a_part_that_all_compute_nodes_need_is_a_weakness(second, machines, parts) -> None:
+    cluster = cloud(second, machines)
+    found = study(cluster, work_out(cluster)).weaknesses
+    seen = {(part, service) for each in found for part in each.parts for service in each.services}
+    assert seen == {(part, service) for part in parts for service in (NEW_SERVERS, FLOATING_IPS)}
+
+
+def test_the_loss_of_a_rack_names_its_servers_and_leaves_the_controllers_alone() -> None:
+    cluster = cloud()
+    design = work_out(cluster)
+    found = {each.service: each for each in what_if(study(cluster, design), ["r2"])}
+    assert "the servers on cmp2 are down" in found.pop(NEW_SERVERS).what
+    assert "fails over if cmp2 is active" in found.pop(FLOATING_IPS).what
+    assert {each.verdict for each in found.values()} == {"no impact"}
+    assert machine_graph(design, cluster).damage(["r2"]).powerless == ("cmp2",)
+
+
+def test_their_keys_are_written_as_they_are_read() -> None:
+    assert load(write(cloud(), {}).encode(), "again.yaml") == cloud()
+
+
+@pytest.mark.parametrize(
+    ("second", "what"),
+    [
+        ("rack: r3", "`r3` isn't declared"),
+        ("power: r1", "is a rack"),
+        ("needs: cmp2", "in a cycle"),
+        ("bmc: {user: root}", "ipmi"),
+        ("bmc: {ipmi: 10.29.0.101}", "the BMC of cmp1"),
+    ],
+)
+def test_mistakes_are_reported_at_the_compute_node(second, what) -> None:
+    with pytest.raises(ClusterFileError, match=f"(?s)cloud.yaml:5.*{what}"):
+        cloud(second)
+
+
+def test_every_program_that_the_watchdog_restarts_has_its_own_effect() -> None:
+    design = work_out(cloud())
+    found = {each.failure: each for each in unmanaged.predictions(cloud(), design)}
+    watched = {unit.name for host in design.all_hosts.values() for unit in host.units if unit.watched}
+    assert {"a compute node", "a gateway", "the iSCSI path", "nova-conductor"} <= found.keys()
+    assert all(found[name.removesuffix(".service")].effect != unmanaged.OTHERS for name in watched)
+
+
+def test_the_rare_checks_of_consoles_are_not_in_the_budget_of_other_services() -> None:
+    design = work_out(cloud())
+    evidence = read(designed.documents(design, cloud()))
+    (compute,) = (each for each in services.of_design(design, evidence.pacemaker) if each.name == "compute")
+    assert [each.worst for each in budgets(evidence, compute, None) if each.failure == "process"] == [4.5]
