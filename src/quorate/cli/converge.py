@@ -15,7 +15,7 @@ from rich.console import Console
 from quorate.cli import backup_settings, clouds
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
-from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, steps
+from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, steps, volume_stores
 from quorate.converge.compute_nodes import Result
 from quorate.errors import QuorateError, Refused
 from quorate.hosts import Hosts
@@ -75,8 +75,11 @@ def apply(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> Non
     site = Site.open(file)
     site.warn()
     site.require_bmcs()
-    outcome = converge(site.enter(), Silent() if quiet else progress())
-    exceptions = {"planned work": outcome.maintenance, "compute nodes": outcome.compute_failures}
+    shown = Silent() if quiet else progress()
+    outcome = converge(site.enter(), shown)
+    stores = [] if outcome.maintenance else asyncio.run(_verify_stores(site, shown))
+    outcome.notices += stores
+    exceptions = {"planned work": outcome.maintenance, "compute nodes": outcome.compute_failures, "Cinder": stores}
     unready = " and ".join(name for name, found in exceptions.items() if found)
     ready = not unready
     if quiet:
@@ -93,6 +96,11 @@ def apply(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> Non
         _warn(outcome.notices)
         _warn(_failures(outcome.compute_failures))
     raise typer.Exit(0 if ready else 1)
+
+
+async def _verify_stores(site: Site, shown: Progress) -> list[str]:
+    async with site.hosts() as hosts:
+        return await volume_stores.verify(hosts, site.cluster, shown)
 
 
 def converge(site: Site, shown: Progress | None = None) -> Outcome:

@@ -12,7 +12,7 @@ from rich.table import Table
 
 from quorate.cli import backup_warnings
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
-from quorate.converge import aside, compute_nodes
+from quorate.converge import aside, compute_nodes, volume_stores
 from quorate.converge.aside import Aside
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
@@ -34,15 +34,21 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
     """
     site = Site.open(file).enter()
 
-    async def look() -> tuple[State, list[Aside], dict[str, str]]:
+    async def look() -> tuple[State, list[Aside], dict[str, str], list[str]]:
         async with site.hosts() as hosts:
             state = await read_twice(hosts, site.design)
             reachable = tuple(node.name for node in state.nodes.values() if node.reachable)
             unused = await aside.look(hosts, site.design, reachable)
-            return state, unused, await compute_nodes.look(hosts, site.design)
+            return (
+                state,
+                unused,
+                *await asyncio.gather(
+                    compute_nodes.look(hosts, site.design), volume_stores.failures(hosts, site.cluster)
+                ),
+            )
 
-    state, unused, of_compute_nodes = asyncio.run(look())
-    missing, warnings = unmet(site.design, state), backup_warnings.of_running(site, state)
+    state, unused, of_compute_nodes, of_stores = asyncio.run(look())
+    missing, warnings = unmet(site.design, state) + of_stores, backup_warnings.of_running(site, state)
     missing += [
         f"compute node {name} is {word} in Nova" for name, word in of_compute_nodes.items() if word != compute_nodes.UP
     ]

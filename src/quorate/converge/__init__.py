@@ -44,6 +44,7 @@ leftovers     files and accounts of services that left the cluster file
 departed      nodes that left it
 departed_compute_nodes
               compute nodes that left it
+volume_stores whether Cinder's stores are reachable, and its drivers work
 hypervisors   whether a host can be a compute node of this cloud
 compute_nodes the compute nodes, after the controllers
 aside         data that is no longer in the cluster file, until `quorate clean` deletes it

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate.cluster.model import Cluster
-from quorate.converge import hypervisors, locks, obstacles
+from quorate.converge import hypervisors, locks, obstacles, volume_stores
 from quorate.converge.apply import StepFailed, run
 from quorate.converge.databases import HYPERVISORS, sql_state, why_no_sql
 from quorate.converge.files import in_transfers, write
@@ -196,6 +196,7 @@ class ComputeNodes:
         state = await inspect_host(self._hosts, name, self._requests[name])
         found = obstacles.of_compute_node(self._cluster, self._design, state)
         found += hypervisors.obstacles(self._cluster.name, state, asked, time.time())
+        found += volume_stores.obstacles(self._cluster, state, self._steps[name])
         if found:
             raise Obstructed(found, changed=changed)
         return state

@@ -3,7 +3,19 @@
 from collections.abc import Iterator, Sequence
 
 from quorate.cluster.model import Cluster, Host, Image
-from quorate.converge import databases, interfaces, keys, marks, migrations, moving, to_galera, units, users, volumes
+from quorate.converge import (
+    databases,
+    interfaces,
+    keys,
+    marks,
+    migrations,
+    moving,
+    to_galera,
+    units,
+    users,
+    volume_stores,
+    volumes,
+)
 from quorate.converge.databases import SetVariables
 from quorate.converge.keys import WriteKeys
 from quorate.converge.migrations import Migrate
@@ -29,9 +41,13 @@ SPACE_INSTALLED = 64 * 1024**2
 
 
 def links(cluster: Cluster, host: Host) -> Request:
-    """The addresses that a host should have, and its interfaces to provider networks."""
+    """The addresses that a host should have, its interfaces to provider networks, and its paths to stores."""
     addresses = frozenset(str(link.address.ip) for link in host.links.values())
-    return Request(addresses=addresses) | interfaces.request(cluster, host.name)
+    return (
+        Request(addresses=addresses)
+        | interfaces.request(cluster, host.name)
+        | volume_stores.request(cluster, host.name)
+    )
 
 
 def requests(cluster: Cluster) -> dict[str, Request]:
@@ -56,6 +72,7 @@ def find(cluster: Cluster, design: Design, view: View, all_steps: Sequence[Step]
         *(obstacle for state in view.values() for obstacle in _host(design, state)),
         *(obstacle for state in view.values() for obstacle in interfaces.obstacles(cluster, state)),
         *(obstacle for state in view.values() for obstacle in _strangers(design, state)),
+        *(obstacle for state in view.values() for obstacle in volume_stores.obstacles(cluster, state, all_steps)),
         *volumes.obstacles(cluster.name, design.volumes, view),
         *moving.obstacles(design.volumes, view),
         *users.obstacles([step for step in all_steps if isinstance(step, CreateUser)], view),

@@ -53,6 +53,8 @@ class Request:
     volume_group: str = ""
     pending: str = ""
     folders: frozenset[str] = frozenset()
+    servers: frozenset[str] = frozenset()
+    cinder: str = ""
 
     def __or__(self, other: Self) -> "Request":
         """Both requests in one."""
@@ -163,6 +165,8 @@ class SqlState:
     """The number of servers on each compute node that has any."""
     mapped: frozenset[str] = frozenset()
     """The hosts on which Nova's scheduler starts servers."""
+    cinder: frozenset[str] = frozenset()
+    """The programs of Cinder that have reported lately."""
 
 
 @dataclass(frozen=True)
@@ -345,5 +349,7 @@ class HostState:
     """
     folders: Mapping[str, list[str]] = field(default_factory=dict)
     """The names in each folder."""
+    unreachable: Mapping[str, str] = field(default_factory=dict)
+    """By requested server that accepts no connection: the error."""
     time: float = field(default=0.0, compare=False)
     """The host's clock, in seconds since 1970."""

@@ -114,6 +114,7 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         keys={path: _keys(found) if found else None for path, found in answer.get("keys", {}).items()},
         mounted=answer.get("mounted", {}),
         time=answer.get("time", 0.0),
+        unreachable=answer.get("unreachable", {}),
         folders=answer.get("folders", {}),
         texts=answer.get("texts", {}),
         members=tuple(sorted(answer.get("members", ()))),
@@ -176,6 +177,7 @@ def _sql(found: Mapping[str, Any]) -> SqlState:
         },
         hypervisors={host: bool(is_up) for host, is_up in rows.get("hypervisor", ())},
         servers=dict(rows.get("servers", ())),
+        cinder=frozenset(program for (program,) in rows.get("cinder", ())),
         mapped=frozenset(host for (host,) in rows.get("mapped", ())),
     )
 

@@ -17,6 +17,8 @@ Request, each key optional:
     catalogue: the name of Identity's database, for registered services, endpoints and accounts
     cells: names of databases of Nova's API, for its cells
     hypervisors: names of Nova's databases, for its compute nodes
+    cinder: the name of Cinder's database, for its programs that are up
+    servers: HOST:PORT, to find out whether this node can connect to them
     variables: names of global variables of the SQL server
     revisions: folders with revision files of Alembic or Django
     keys: folders with numbered keys. The answer has their hashes
@@ -64,6 +66,7 @@ else:  # sent along
     from inspect_files import entries, read
 
 TIMEOUT = 20.0
+CONNECT_TIMEOUT = 5.0
 
 COMMANDS = {
     "crm_mon": [
@@ -108,11 +111,11 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         report = ["--reportformat", "json", "--units", "b", "--nosuffix", "--options", disks.LVM_FIELDS]
         commands["lvm"] = ["pvs", "--segments", *report]
     schemas, variables = request.get("schemas", ()), request.get("variables", ())
-    hypervisors = request.get("hypervisors", ())
-    if (schemas or variables or hypervisors) and os.path.exists(sql.SQL_SOCKET):
+    hypervisors, cinder = request.get("hypervisors", ()), request.get("cinder", "")
+    if (schemas or variables or hypervisors or cinder) and os.path.exists(sql.SQL_SOCKET):
         commands["sql"] = [*sql.SQL, f"--socket={sql.SQL_SOCKET}"]
         inputs["sql"] = sql.queries(
-            schemas, request.get("catalogue", ""), request.get("cells", ()), variables, hypervisors
+            schemas, request.get("catalogue", ""), request.get("cells", ()), variables, hypervisors, cinder
         )
     if request.get("broker"):
         # The call behind `rabbitmqctl cluster_status`. The cookie is in the home folder of the user rabbitmq. Without
@@ -162,6 +165,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "mounted": disks.mounted(request.get("mountpoints", ())),
         "numbers": numbers(request["numbers"]) if request.get("numbers") else {},
         "own": files.own(request.get("own", ())),
+        "unreachable": {each: why for each in request.get("servers", ()) if (why := connection_error(each))},
         "folders": {path: entries(path) for path in request.get("folders", ())},
         "texts": {path: read(path)[:LARGEST_TEXT] for path in request.get("texts", ()) if os.path.isfile(path)},
     }
@@ -169,6 +173,18 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         corosync = read("/etc/corosync/corosync.conf")
         result |= {"corosync_nodes": corosync_nodes(corosync), "corosync_addresses": corosync_addresses(corosync)}
     return result
+
+
+def connection_error(server: str) -> str:
+    """Why HOST:PORT accepts no connection; empty if it does."""
+    import socket  # slow, and seldom needed
+
+    host, _, port = server.rpartition(":")
+    try:
+        socket.create_connection((host.strip("[]"), int(port)), CONNECT_TIMEOUT).close()
+    except (OSError, ValueError, OverflowError) as error:
+        return getattr(error, "strerror", None) or str(error)
+    return ""
 
 
 def erlang_words(answer: str) -> list[str]:

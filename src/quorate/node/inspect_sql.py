@@ -25,7 +25,7 @@ don't cover DDL: an interrupted migration fails when it is run again, because it
 REVISIONS = {"alembic_version": "version_num", "django_migrations": "name"}
 """The tables in which Alembic and Django store a database's revisions, and the column with them."""
 DOWN_AFTER = 60
-"""Seconds without a report after which Nova counts a service as down (`service_down_time`)."""
+"""Seconds without a report after which Nova and Cinder count a service as down (`service_down_time`)."""
 ABSENT = re.compile(r"ERROR (1049|1146) ")  # unknown database, unknown table: valid answers
 
 
@@ -35,9 +35,10 @@ def queries(
     cells: Iterable[str],
     variables: Iterable[str] = (),
     hypervisors: Iterable[str] = (),
+    cinder: str = "",
 ) -> str:
-    """SQL queries for schemas, Identity's catalogue, Nova's cells and compute nodes, and the server's variables. Each
-    row of the results is a JSON array.
+    """SQL queries for schemas, Identity's catalogue, Nova's cells and compute nodes, Cinder's programs, and the
+    server's variables. Each row of the results is a JSON array.
     """
     names, settings = (", ".join(f"'{name}'" for name in ("", *asked)) for asked in (schemas, variables))
     granted = " AND ".join(f"{word}_priv = 'Y'" for word in ("Select", "Insert", "Update", "Delete", "Create", "Alter"))
@@ -94,6 +95,9 @@ def queries(
             f"'hypervisor', host, {is_up}) FROM `{schema}`.services WHERE `binary` = 'nova-compute' AND NOT deleted",
             f"'servers', host, COUNT(*)) FROM `{schema}`.instances WHERE host <> '' AND NOT deleted GROUP BY host",
         ]
+    if cinder:
+        is_up = f"report_count > 0 AND ABS(TIMESTAMPDIFF(SECOND, updated_at, UTC_TIMESTAMP())) <= {DOWN_AFTER}"
+        rows.append(f"'cinder', `binary`) FROM `{cinder}`.services WHERE {is_up} AND NOT deleted")
     return "".join(f"SELECT JSON_ARRAY({row};\n" for row in rows)
 
 

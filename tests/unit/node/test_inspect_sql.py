@@ -204,6 +204,14 @@ def test_the_compute_nodes_of_nova(client: Client) -> None:
     assert compute_nodes() == SqlState(hypervisors=up, mapped=frozenset({"cmp1"}), servers={"cmp1": 2})
 
 
+def test_the_programs_of_cinder_that_report(client: Client) -> None:
+    client("""CREATE DATABASE cinder; USE cinder;
+        CREATE TABLE services (`binary` text, report_count int, updated_at datetime, deleted tinyint(1));
+        INSERT INTO services VALUES ('up', 9, UTC_TIMESTAMP(), 0), ('never', 0, UTC_TIMESTAMP(), 0),
+            ('down', 9, UTC_TIMESTAMP() - INTERVAL 2 MINUTE, 0), ('deleted', 9, UTC_TIMESTAMP(), 1)""")
+    assert host_state("ctl1", inspect.answer({"cinder": "cinder"})).sql == SqlState(cinder=frozenset({"up"}))
+
+
 def test_a_rejected_log_in_is_an_error(client: Client) -> None:
     client("CREATE USER a@localhost; GRANT ALL ON *.* TO a@localhost; ALTER USER root@localhost ACCOUNT LOCK")
     found = look()
