@@ -13,9 +13,10 @@ from typing import Any
 
 import pytest
 
+from quorate.credentials.secrets import Secrets
 from quorate.drill.judgement.addresses import SERVER
 
-from .conftest import EXAMPLES, QUORATE, Site, lab
+from .conftest import EXAMPLES, QUORATE, Site, await_that, lab
 from .test_5_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
@@ -24,8 +25,16 @@ PATIENCE = "900"
 """Seconds until all services are ready again, on nodes that share a few processors."""
 SILENCE = 5.0
 """Seconds for which the server's users may wait for an answer."""
-COUNT = 20
-MANY = Path(__file__).with_name("many_servers.py")
+OPTIONS = ("--probe", "block-storage", "--patience", PATIENCE, "--quick")
+S3 = "10.20.0.254"
+"""This machine, in the lab's network."""
+WITH_BACKUPS = f"""
+    store: drbd
+    size: 4GiB
+    backup: {{s3: {{backup_s3_endpoint_url: "http://{S3}:9000"}}}}
+    settings:
+      cinder.conf:
+        DEFAULT: {{backup_s3_store_access_key: {{secret: s3}}, backup_s3_store_secret_key: {{secret: s3}}}}"""
 
 
 @pytest.fixture(scope="module")
@@ -36,16 +45,26 @@ def cloud(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         return
     example = tmp_path_factory.mktemp("cloud") / "example.yaml"
     # Heat replaces the dashboard, to save memory.
-    example.write_text((EXAMPLES / "cloud.yaml").read_text().replace("  dashboard:", "  orchestration:"))
+    text = (EXAMPLES / "cloud.yaml").read_text().replace("  dashboard:", "  orchestration:")
+    example.write_text(text.replace(" {store: drbd}", WITH_BACKUPS))
+    secrets = Secrets(example.with_name("lab.quorate") / "secrets")
+    secrets.create(())
+    secrets.replace("settings-s3", b"any-key")
     for site in lab(example.with_name("lab.yaml"), example):
-        site.quorate("demo", timeout=3000)
-        yield site
+        with subprocess.Popen(_python(site, "-m", "moto.server", "-H", S3, "-p", 9000)) as s3:
+            try:
+                await_that(
+                    lambda site=site: site.quorate("plan", status=None).returncode == 0, "S3 accepts connections"
+                )
+                site.quorate("demo", timeout=3000)
+                yield site
+            finally:
+                s3.terminate()
 
 
 @pytest.mark.parametrize("node", ["ctl1", "ctl2", "ctl3", "all"])
 def test_a_server_and_its_volume_survive_a_power_cut(cloud: Site, node: str) -> None:
-    options = ("--probe", "block-storage", "--patience", PATIENCE, "--quick")
-    report = cloud.json("drill", "power-loss", "--on", node, *options, timeout=2400)
+    report = cloud.json("drill", "power-loss", "--on", node, *OPTIONS, timeout=2400)
     seen = {name: _longest(service) for name, service in report["services"].items()}
     print(f"power cut of {node}: {seen}")
     assert report["lost"] == 0
@@ -69,31 +88,35 @@ def _longest(service: Any) -> float:
     return float(outage["gap"]["seconds"]) if outage else 0.0
 
 
-@pytest.mark.xfail((os.cpu_count() or 1) <= 2, reason="on 2 cores, requests time out while a controller starts again")
+@pytest.mark.parametrize(
+    ("fault", "on"),
+    [("gateway-loss", "gateway"), ("iscsi-cut", "active:block-storage"), ("domain-loss", "ctl1:storage")],
+)
+def test_the_paths_of_a_server_fail(cloud: Site, fault: str, on: str) -> None:
+    assert cloud.json("drill", fault, "--on", on, *OPTIONS, timeout=2400)["lost"] == 0
+
+
 def test_servers_requested_during_a_power_cut_end_in_a_clear_state(cloud: Site) -> None:
     active = cloud.await_ready()["active"]["database"]
-    with _many(cloud, "request", str(COUNT)) as requests:
-        assert requests.stdout
-        for _ in range(COUNT // 4):
-            assert requests.stdout.readline() == "requested\n"
-        cloud.quorate("lab", "power", "off", active)
-        try:
-            result = json.loads(requests.stdout.read().splitlines()[-1])
-        finally:
-            cloud.quorate("lab", "power", "on", active)
-    print(f"power cut of {active}: {result}")
-    assert len(result["servers"]) + len(result["refused"]) >= COUNT
-    assert "ACTIVE" in result["servers"].values()
-    assert all(result["faults"].values()), "each error has a reason"
-    cloud.await_ready(limit=float(PATIENCE))
-    with _many(cloud, "delete") as deletion:
-        left = json.loads(deletion.communicate()[0])
-    assert left == {"deleted": len(result["servers"]), "ports": [], "allocations": {}}
+    assert cloud.json("drill", "domain-loss", "--on", active, "--servers", "20", *OPTIONS, timeout=3500)["kept"]
 
 
 def test_heat_creates_and_deletes_a_stack(cloud: Site) -> None:
-    argv = [QUORATE, "lab", "run", "--file", cloud.file, "--", sys.executable, MANY.with_name("stack.py")]
-    assert json.loads(subprocess.check_output(argv, timeout=900)) == {"status": "CREATE_COMPLETE", "networks": [1, 0]}
+    assert json.loads(_run(cloud, "stack.py")) == {"status": "CREATE_COMPLETE", "networks": [1, 0]}
+
+
+def test_the_console_opens_and_its_token_is_in_no_journal(cloud: Site) -> None:
+    opened = json.loads(_run(cloud, "console.py"))
+    assert opened["screen"].startswith("QEMU (instance-")
+    for node in ("ctl1", "ctl2", "ctl3"):
+        assert opened["token"] not in cloud.on(node, "journalctl", "--since=-5min")
+
+
+def test_a_volume_is_restored_from_its_backup(cloud: Site) -> None:
+    volume = _run(cloud, "volume_backup.py", "the data").strip()
+    active = cloud.await_ready()["active"]["block-storage"]
+    assert cloud.on(active, "head", "--bytes=8", f"/dev/quorate-volumes/volume-{volume}") == "the data"
+    openstack(cloud, "volume", "delete", volume)
 
 
 def test_only_a_compute_node_without_servers_can_be_removed(cloud: Site) -> None:
@@ -110,6 +133,10 @@ def test_only_a_compute_node_without_servers_can_be_removed(cloud: Site) -> None
     assert "nova.conf" not in cloud.on(idle, "ls", "/etc/nova").split()
 
 
-def _many(site: Site, *words: str) -> subprocess.Popen[str]:
-    argv = [str(QUORATE), "lab", "run", "--file", str(site.file), "--", sys.executable, str(MANY), *words]
-    return subprocess.Popen(argv, stdout=subprocess.PIPE, text=True)
+def _python(site: Site, *words: object) -> list[str]:
+    """The command for Python in the lab's network."""
+    return [*map(str, (QUORATE, "lab", "run", "--file", site.file, "--", sys.executable, *words))]
+
+
+def _run(site: Site, program: str, *words: str) -> str:
+    return subprocess.check_output(_python(site, Path(__file__).with_name(program), *words), text=True, timeout=2400)

@@ -92,6 +92,9 @@ def drill(
             show_default=False,
         ),
     ] = "",
+    servers: Annotated[
+        int, typer.Option("--servers", min=0, max=200, help="In a lab: request this many new servers during the fault.")
+    ] = 0,
     listing: Annotated[bool, typer.Option("--list", help="Print all faults and exit.")] = False,
 ) -> None:
     """Inject a fault while clients write, and measure the outage and lost writes.
@@ -117,7 +120,9 @@ def drill(
         raise InputError(
             f"there is no fault `{fault}`", todo=suggestion(fault, FAULTS) or "`quorate drill --list` prints the faults"
         )
-    options = Options(drill_options.names(probe), rate, thorough=not quick, patience=patience, guarded=guarded)
+    options = Options(
+        drill_options.names(probe), rate, thorough=not quick, patience=patience, guarded=guarded, servers=servers
+    )
     site = Site.open(file)
     if fault:
         FAULTS[fault].check_place(site.lab.exists())

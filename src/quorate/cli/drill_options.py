@@ -28,6 +28,7 @@ class Options:
     thorough: bool = True
     patience: float = REPAIR_LIMIT
     guarded: bool = False
+    servers: int = 0
 
 
 DEFAULTS = Options()
@@ -64,6 +65,7 @@ def _order(site: Site, hosts: Hosts, bmcs: BmcLog, fault: Fault, on: str, option
         patience=options.patience,
         guarded=options.guarded,
         server=server,
+        servers=options.servers,
     )
 
 

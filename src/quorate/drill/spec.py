@@ -52,6 +52,8 @@ class Drill:
     """The file with the CA of the database's certificate."""
     server: FirstServer | None = None
     """The first server, if the cloud has one."""
+    servers: int = 0
+    """The number of new servers to request during the fault (`drill.server.batch`)."""
 
     def probed(self) -> tuple[str, ...]:
         """The services to probe, in start order.

@@ -1,5 +1,6 @@
 """A drill of a cloud with its first server: which services have a probe, and the server's own row."""
 
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -14,13 +15,16 @@ from quorate.drill.faults import FAULTS, Tools
 from quorate.drill.faults.targets import Target
 from quorate.drill.judgement import addresses
 from quorate.drill.judgement.addresses import SERVER
+from quorate.drill.prediction.forecast import predict
+from quorate.drill.run import compute_nodes
+from quorate.drill.run.preparation import parse_target
 from quorate.drill.server.first import FirstServer
 from quorate.drill.spec import Drill
-from quorate.errors import InputError
+from quorate.errors import InputError, Refused
 from quorate.hosts import Hosts
 
 EXAMPLE = Path(__file__).parents[3] / "examples/cloud.yaml"
-CLOUD = load(EXAMPLE.read_bytes() + b"  network: {downtime: 5s}\n", EXAMPLE.name)
+CLOUD = load(EXAMPLE.read_bytes(), EXAMPLE.name)
 DESIGN = work_out(CLOUD)
 FIRST = FirstServer("1234", "198.19.0.57", "cmp2", has_volume=True)
 
@@ -41,7 +45,7 @@ def test_the_volumes_are_probed_once_there_is_a_server_with_one() -> None:
     assert "block-storage" not in drill(FIRST, fault="all-hosts-lost").probed(), "the server is lost, too"
 
 
-def test_the_server_has_a_row_with_the_objective_of_the_network() -> None:
+def test_the_server_has_a_row_with_its_own_objective() -> None:
     ordered = drill(FIRST)
     context: Any = SimpleNamespace(
         service=DESIGN.services["database"], name="drill", folder=Path("folder"), secret=str, authority=Path(),
@@ -59,3 +63,35 @@ def test_the_server_has_a_row_with_the_objective_of_the_network() -> None:
     row = addresses.result(ordered, probes[SERVER], SERVER, record, injection, (state, state))
     assert (row.before, row.after) == ("cmp2", "cmp2")
     assert row.broken(thorough=True) == ["downtime of 9.00 ± 2.00 s isn't within the objective of 5 s"]
+
+
+def test_the_gateway_that_fails_is_not_the_host_of_the_server() -> None:
+    assert parse_target(replace(drill(FIRST, fault="gateway-loss"), on="gateway")).nodes == ("cmp1",)
+
+
+@pytest.mark.parametrize(
+    ("fault", "on", "what"),
+    [
+        *(("power-loss", on, "cmp2 is a compute node") for on in ("cmp2", "ctl1,cmp2", "cmp2:libvirtd.service")),
+        *(("gateway-loss", on, "needs one compute node") for on in ("cmp2", "ctl1", "one", "cmp1,cmp2")),
+        ("kill", "gateway", "only gateway-loss"),
+    ],
+)
+def test_targets_that_do_not_fit_the_fault(fault: str, on: str, what: str) -> None:
+    with pytest.raises(InputError, match=what):
+        parse_target(replace(drill(FIRST, fault=fault), on=on))
+
+
+@pytest.mark.parametrize("fault", ["gateway-loss", "iscsi-cut"])
+def test_faults_of_servers_need_one(fault: str) -> None:
+    assert compute_nodes.is_possible(drill(FIRST, fault=fault))
+    assert not compute_nodes.is_possible(drill(None, fault=fault))
+    with pytest.raises(InputError, match="needs the first server"):
+        parse_target(drill(None, fault=fault))
+
+
+def test_a_fault_that_takes_down_the_server_is_refused() -> None:
+    ordered = drill(FIRST, fault="domain-loss")
+    lost = compute_nodes.lost(ordered, Target((), None, ()), predict(CLOUD, DESIGN, ("cmp2",), {}))
+    with pytest.raises(Refused, match="would take down cmp2"):
+        compute_nodes.require_first_server(ordered, lost)

@@ -1,14 +1,11 @@
 """The target of a drill: from `--on` to nodes, or to a helpful message."""
 
-from types import SimpleNamespace
-
 import pytest
 from tests.unit.converge.test_compute_nodes import DESIGN as CLOUD
 
 from quorate.cluster.model import Cluster
 from quorate.design import Design, work_out
 from quorate.drill.faults import KILL, POWER_LOSS, Tools, targets
-from quorate.drill.run.preparation import parse_target
 from quorate.errors import InputError, Refused
 from quorate.live.state import State
 
@@ -93,9 +90,6 @@ def test_an_inactive_service_is_refused(design: Design) -> None:
         targets.resolve(targets.parse("active:database", design), design, state(None))
 
 
-def test_programs_of_compute_nodes_are_targets_but_the_nodes_are_not() -> None:
+def test_programs_of_compute_nodes_are_targets() -> None:
     target = targets.resolve(targets.parse("cmp2:libvirtd.service", CLOUD), CLOUD, state("ctl1"))
     assert (target.nodes, target.units, target.resources) == (("cmp2",), ("libvirtd.service",), ())
-    for on in ("cmp2", "ctl1,cmp2", "cmp2:libvirtd.service"):
-        with pytest.raises(InputError, match="can only kill or freeze programs"):
-            parse_target(SimpleNamespace(fault=POWER_LOSS, on=on, design=CLOUD))

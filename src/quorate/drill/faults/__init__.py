@@ -13,6 +13,7 @@ network             frames between nodes are dropped
 netem               packets are lost, late, duplicated or corrupted
 duplicate_address   another host uses a service's address
 storage             full file systems and faulty disks
+cloud               gateways fail, and the path of servers to their volumes
 clock               wrong clocks
 fencing             BMCs fail together with their nodes
 domains             parts of the facility fail
@@ -31,6 +32,7 @@ from quorate.drill.faults import (
     accident,
     answers,
     clock,
+    cloud,
     configuration,
     daemons,
     fencing,
@@ -73,6 +75,7 @@ FAMILIES: Mapping[str, tuple[Fault, ...]] = {
     "node": (*power.FAULTS, *node.FAULTS),
     "network": (*network.FAULTS, *netem.FAULTS, STRANGER),
     "storage": storage.FAULTS,
+    "cloud": cloud.FAULTS,
     "time": clock.FAULTS,
     "fencing": fencing.FAULTS,
     "facility": (DOMAIN_LOSS, ALL_HOSTS_LOST),

@@ -330,6 +330,8 @@ class Fault:
     """All nodes are lost with their disks. So no target is necessary, and only what is in a backup must survive."""
     unprobed: tuple[str, ...] = ()
     """The services whose data can't survive. The drill leaves them out."""
+    needs_server: bool = False
+    """Only the first server of a lab shows its effect."""
     safe: bool = False
     """It is allowed on a real cluster: every effect ends by itself or by a timer on the node."""
     default_targets: tuple[str, ...] = ("one",)

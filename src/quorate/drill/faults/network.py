@@ -99,7 +99,8 @@ def long_packets(target: Target) -> list[Cut]:
     return [cut for network in networks for cut in _both_ways(target, network, longer_than=LONGEST)]
 
 
-async def _mend(tools: Tools, _target: Target) -> None:
+async def mend(tools: Tools, _target: Target) -> None:
+    """Forwards all frames again."""
     assert tools.network
     await tools.network.mend()
 
@@ -126,7 +127,7 @@ def _cut(
         needs=("network",),
         description=description,
         inject=inject,
-        heal=_mend,
+        heal=mend,
         cuts=cuts,
         lost=Lost.MINORITY if partition else Lost.NONE,
         fencing=Fencing.REQUIRED if partition else fencing,

@@ -5,6 +5,7 @@ standby:SERVICE                the first other node that can run it
 NODE, NODE,NODE,..., all       one or more nodes, in this order
 NODE:SERVICE, NODE:UNIT        a service, or a systemd unit of the design: `ctl2:haproxy.service`
 COMPUTE-NODE:UNIT              a systemd unit of a compute node: `cmp1:nova-compute.service`
+gateway                        a compute node that is a gateway (`drill.run.compute_nodes`)
 dc                             Pacemaker's designated controller
 one, minority, half, majority  that many nodes, those with most active services first
 
@@ -26,6 +27,7 @@ from quorate.services.parts import File, Volume
 
 ROLES = ("active", "standby")
 DC = "dc"
+GATEWAY = "gateway"
 SHARES = ("one", "minority", "half", "majority")
 ALL = "all"
 
@@ -82,7 +84,7 @@ def parse(text: str, design: Design) -> Aim:
         InputError: it has an unknown node, role or service.
     """
     place, colon, service = text.partition(":")
-    if not colon and text in (DC, *SHARES):
+    if not colon and (text in (DC, *SHARES) or (text == GATEWAY and text not in design.all_hosts)):
         return Aim(text, (), text, None)
     if not colon:
         return Aim(text, _nodes(text, design), None, None)
@@ -192,21 +194,10 @@ def _nodes(text: str, design: Design) -> tuple[str, ...]:
         return tuple(design.hosts)
     names = tuple(dict.fromkeys(text.split(",")))
     for name in names:
-        if name in design.compute_hosts:
-            raise whole_compute_node(text, name)
-        if name not in design.hosts:
+        if name not in design.all_hosts:
             roles = [f"{role}:{service}" for service in design.services for role in ROLES]
-            raise _unknown(text, name, (*design.hosts, *roles, ALL, DC, *SHARES), f"there is no node `{name}`")
+            raise _unknown(text, name, (*design.all_hosts, *roles, ALL, DC, *SHARES), f"there is no node `{name}`")
     return names
-
-
-def whole_compute_node(text: str, name: str) -> InputError:
-    """The error for a fault that would break more than a program of a compute node."""
-    return InputError(
-        f"{name} is a compute node, on which drills can only kill or freeze programs",
-        where=f"--on {text}",
-        todo=f"For example: quorate drill kill --on {name}:nova-compute.service",
-    )
 
 
 def _unknown(text: str, word: str, known: Iterable[str], what: str) -> InputError:

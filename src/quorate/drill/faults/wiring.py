@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from quorate.cluster.model import Cluster, Use
 from quorate.design.model import Design
+from quorate.services import chassis, links, ovn
 
 
 @dataclass(frozen=True)
@@ -22,6 +23,12 @@ class Wiring:
     """By network: the ports of the volumes that are replicated over it."""
     replicas: Mapping[str, frozenset[int]] = field(default_factory=dict)
     """By node: the ports of the volumes that have a replica there."""
+    iscsi: str = ""
+    """The network on which compute nodes reach Cinder's replicated volumes."""
+    gateways: Mapping[str, str] = field(default_factory=dict)
+    """By gateway: its ID in OVN."""
+    ovn: str = ""
+    """A node with OVN's databases."""
 
     def pairs(self, network: str, some: tuple[str, ...], others: tuple[str, ...]) -> Iterator[tuple[str, str]]:
         """Each node of `some` with each of `others`, if both are on the network."""
@@ -39,6 +46,7 @@ NO_WIRING = Wiring()
 def wiring(cluster: Cluster, design: Design) -> Wiring:
     """The wiring of a cluster."""
     replication = [network.name for network in cluster.networks_for(Use.REPLICATION)]
+    neutron, cinder = cluster.services.network, cluster.services.block_storage
     return Wiring(
         nodes=tuple(design.hosts),
         addresses={
@@ -53,4 +61,7 @@ def wiring(cluster: Cluster, design: Design) -> Wiring:
         replicas={
             node: frozenset(volume.port for volume in design.volumes if node in volume.hosts) for node in design.hosts
         },
+        iscsi=links.network_of(cinder.vip, cluster).name if cinder and cinder.vip else "",
+        gateways={host: chassis.chassis_id(host, cluster.name) for host in neutron.gateways} if neutron else {},
+        ovn=ovn.hosts(neutron, cluster)[0] if neutron else "",
     )

@@ -1,7 +1,6 @@
 """The addresses that users connect to. Each has its own row in a verdict: its host, and its downtime.
 
-These are the cluster's addresses that move, and the floating IP of the first server. The downtime objective of the
-network service applies to that one.
+These are the cluster's addresses that move, and the floating IP of the first server.
 """
 
 from collections.abc import Mapping
@@ -26,6 +25,8 @@ from quorate.services.parts import Primitive
 
 SERVER = "first-server"
 """The row of the first server."""
+SERVER_DOWNTIME = 5.0
+"""Its objective in seconds. For a fault on its own compute node, that of the network service applies instead."""
 
 
 def addresses(design: Design) -> Mapping[str, ServiceDesign]:
@@ -108,7 +109,8 @@ def result(
     if drill.server and name == SERVER:
         nodes = [drill.server.host] * 2
         if drill.fault.objectives_apply and expectation.has_objective(name, injection, None):
-            downtime = expectation.allowed_downtime(drill, network.NAME)
+            is_hit = drill.server.host in injection.target.nodes
+            downtime = expectation.allowed_downtime(drill, network.NAME) if is_hit else SERVER_DOWNTIME
     return ServiceResult(
         service=name,
         what=probe.what,

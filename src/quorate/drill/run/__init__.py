@@ -9,4 +9,6 @@ detection     whether `quorate check --live` reports a fault while it lasts
 judging       the verdict from all measurements
 diagnostics   journals, scheduler inputs and versions, collected after a failed drill
 saved         `drill.json` and the cluster file, with which a drill can be repeated
+compute_nodes faults that take down compute nodes
+new_servers   servers that are requested during the fault
 """

@@ -14,9 +14,9 @@ from quorate.drill.clients.probing import Probing
 from quorate.drill.clients.record import Record
 from quorate.drill.faults import Fencing
 from quorate.drill.prediction.expectation import majority_remains
-from quorate.drill.prediction.forecast import Snapshot
+from quorate.drill.prediction.forecast import Fate, Snapshot
 from quorate.drill.prediction.recovery import may_be_unnoticed
-from quorate.drill.run import detection, guard
+from quorate.drill.run import compute_nodes, detection, guard, new_servers
 from quorate.drill.run.lasting import observe
 from quorate.drill.run.preparation import PreparedDrill
 from quorate.errors import QuorateError
@@ -90,13 +90,18 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
     majority = majority_remains(drill, lost)
     limit = drill.patience if majority else BOOT_LIMIT
     problems: list[str] = []
-    async with _load(prepared, progress) as load, _guardrails(prepared):
+    async with (
+        new_servers.prepared(drill, prepared.folder, progress) as servers,
+        _load(prepared, progress) as load,
+        _guardrails(prepared),
+    ):
         if drill.tools.commands:
             drill.tools.commands.pending_timers.clear()  # of an earlier drill; the cluster has been ready since
         try:
             if fault.prepare:
                 with progress.phase(f"Preparing {fault.name}"):
                     await fault.prepare(drill.tools, target)
+            await servers.begin()
             with progress.phase(fault.description.format(target=target, service=target.service)):
                 injected = time.time()
                 await fault.inject(drill.tools, target)
@@ -110,6 +115,8 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
                 seconds = fault.lasts or POWER_OFF_SECONDS
                 with progress.phase(f"Keeping {fault.name} on {target} for {seconds:g} s"):
                     problems.extend(await detection.wait(drill, seconds))
+            if fault.targets_parts and forecast and Fate.GONE not in forecast.fates.values():
+                problems.extend(await servers.await_builds())  # this fault lasts as long as the drill wants
             if drill_heals:
                 healed = time.time()
                 with progress.phase(f"Healing {fault.name} on {target}"):
@@ -122,6 +129,7 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
             with progress.phase("Cluster ready again") as say:
                 if healed is None and not await until(lambda: _reacted(prepared, injected), REACTION_LIMIT, every=1):
                     problems.append(f"the cluster did not detect the fault within {REACTION_LIMIT:g} s")
+                problems.extend(await compute_nodes.await_return(drill, compute_nodes.lost(drill, target, forecast)))
                 settled = await settle(drill.hosts, drill.design, say, limit)
                 ready = time.time() if settled.ready else None
                 if not settled.ready:
@@ -144,7 +152,9 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
             healed=healed,
             ready=ready,
         )
-        return Measurement(injection, await load.stop(), snapshot, settled.failures, tuple(problems))
+        records = await load.stop()
+        problems += [*await servers.await_builds(), *await servers.delete()]
+        return Measurement(injection, records, snapshot, settled.failures, tuple(problems))
 
 
 @contextlib.asynccontextmanager

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from quorate import live
 from quorate.drill.clients.probe import Probe, ProbeContext
-from quorate.drill.faults import processes, targets
+from quorate.drill.faults import targets
 from quorate.drill.faults.targets import Aim, Target
 from quorate.drill.faults.wiring import wiring
 from quorate.drill.judgement import addresses
@@ -20,7 +20,7 @@ from quorate.drill.prediction.forecast import Forecast, parts_of, predict
 from quorate.drill.prediction.recovery import RecoveryPlan
 from quorate.drill.probes.address import Address
 from quorate.drill.probes.by_service import PROBES
-from quorate.drill.run import detection, guard, saved
+from quorate.drill.run import compute_nodes, detection, guard, saved
 from quorate.drill.spec import Drill, active_host, new_folder
 from quorate.errors import HostError, InputError, Refused
 from quorate.live.state import State
@@ -82,6 +82,7 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
         state = await _require_ready(drill, say)
     target, forecast = _resolve(drill, aim, parts, state)
     drill.fault.check(target, drill.tools)
+    compute_nodes.require_first_server(drill, compute_nodes.lost(drill, target, forecast))
     if not drill.tools.in_lab:
         guard.check(drill, target, expectation.lost_nodes(drill, target, forecast))
     if drill.fault.finding:
@@ -109,10 +110,8 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
 def parse_target(drill: Drill) -> Aim:
     """The target as typed. Parts of the facility are resolved by `forecast.parts_of`. Raises InputError."""
     if drill.fault.targets_parts:
-        return Aim(drill.on, (), None, None)
-    aim = targets.parse(drill.on, drill.design)
-    if drill.design.compute_hosts.keys() & aim.nodes and drill.fault not in processes.FAULTS:
-        raise targets.whole_compute_node(drill.on, aim.nodes[0])
+        return compute_nodes.aimed(drill, Aim(drill.on, (), None, None))
+    aim = compute_nodes.aimed(drill, targets.parse(drill.on, drill.design))
     if drill.fault.total_loss and set(aim.nodes) != set(drill.design.hosts):
         raise InputError(f"{drill.fault.name} always affects all nodes", where=f"--on {drill.on}", todo="Leave it out.")
     return aim

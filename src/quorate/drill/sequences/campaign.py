@@ -10,7 +10,7 @@ from quorate.drill import report
 from quorate.drill.faults import Fault, targets
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.report.model import Result
-from quorate.drill.run import runner
+from quorate.drill.run import compute_nodes, runner
 from quorate.drill.spec import Drill, DrillStopped, Interrupted, new_folder
 from quorate.errors import HostError, LabError, QuorateError, Refused
 from quorate.live.settling import settle
@@ -55,6 +55,8 @@ def programme(faults: Iterable[Fault], drill: Drill) -> list[tuple[Fault, str]]:
     found: dict[tuple[str, str], tuple[Fault, str]] = {}
     for fault in faults:
         if fault.missing(drill.tools) or not (fault.safe or drill.tools.in_lab):
+            continue
+        if not compute_nodes.is_possible(dataclasses.replace(drill, fault=fault)):
             continue
         for on in _domains(drill) if fault.targets_parts else _usual(fault, drill):
             found[fault.name, on] = fault, on

@@ -2,4 +2,5 @@
 
 cloud    requests of the administrator to all services, repeated while a service has trouble
 first    the server, with its image, networks, addresses and volume
+batch    further servers, requested during a fault
 """

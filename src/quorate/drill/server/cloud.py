@@ -66,7 +66,7 @@ class Cloud:
         given_up = time.monotonic() + PATIENCE
         while True:
             try:
-                return await self._once(service, method, path, *expected, **more)
+                return await self.once(service, method, path, *expected, **more)
             except Failed as failed:
                 if _is_rejected(failed) or time.monotonic() > given_up:
                     raise
@@ -92,7 +92,7 @@ class Cloud:
                 return found
             try:
                 body = wanted if service == "image" else {kind: wanted}  # Glance doesn't wrap its objects
-                answer = await self._once(service, "POST", path.partition("?")[0], 200, 201, 202, json=body)
+                answer = await self.once(service, "POST", path.partition("?")[0], 200, 201, 202, json=body)
                 self.say(f"{kind.replace('_', ' ')} {wanted.get('name', '')}".rstrip())
                 return dict(answer.get(kind, answer))
             except Failed as failed:
@@ -145,7 +145,7 @@ class Cloud:
                 )
             await asyncio.sleep(PAUSE)
 
-    async def _once(self, service: str, method: str, path: str, *expected: int, **more: Any) -> Object:
+    async def once(self, service: str, method: str, path: str, *expected: int, **more: Any) -> Object:
         """Sends a request once, or twice if the token has expired."""
         for is_last in (False, True):
             token = await self._tokens.get()

@@ -94,14 +94,14 @@ async def create(cloud: Cloud, system: System, outside: Outside, *, with_volume:
 
 async def _images(cloud: Cloud, system: System) -> str:
     """The image, with its kernel and initial file system. Returns its ID."""
-    kernel = await _image(cloud, f"{NAME}-kernel", "aki", system.kernel.read_bytes())
-    initramfs = await _image(cloud, f"{NAME}-initramfs", "ari", system.initramfs.read_bytes())
+    kernel = await ensure_image(cloud, f"{NAME}-kernel", "aki", system.kernel.read_bytes())
+    initramfs = await ensure_image(cloud, f"{NAME}-initramfs", "ari", system.initramfs.read_bytes())
     parts = {"kernel_id": kernel, "ramdisk_id": initramfs, "os_command_line": system.command_line}
     # The system needs no disk, but Nova requires an image of one.
-    return await _image(cloud, NAME, "raw", bytes(1 << 20), **parts)
+    return await ensure_image(cloud, NAME, "raw", bytes(1 << 20), **parts)
 
 
-async def _image(cloud: Cloud, name: str, format_: str, data: bytes, **properties: str) -> str:
+async def ensure_image(cloud: Cloud, name: str, format_: str, data: bytes, **properties: str) -> str:
     """An image with this data. Returns its ID."""
     wanted = {"name": name, "disk_format": format_, "visibility": "public", **properties}
     wanted["container_format"] = "bare" if format_ == "raw" else format_

@@ -1,0 +1,66 @@
+"""Faults on the paths of running servers: to their users, and to their volumes."""
+
+from quorate.drill.faults import network
+from quorate.drill.faults.fault import DURATION, Cut, Fault, Tools
+from quorate.drill.faults.power import POWER_LOSS
+from quorate.drill.faults.targets import GATEWAY, Target
+from quorate.services import block_storage, iscsi_targets
+
+PREFER = """\
+set -e
+nb() { ovn-nbctl --no-leader-only --timeout=50 "$@"; }
+for row in $(nb --bare --columns=_uuid find Gateway_Chassis chassis_name="$1"); do
+    highest=$(nb --bare --columns=priority list Gateway_Chassis | sort -n | tail -n 1)
+    nb --wait=hv set Gateway_Chassis "$row" priority=$((highest + 1))
+done
+"""
+"""Makes a chassis the first gateway of all its routers, and waits until all hosts know that."""
+
+
+async def _move_routers(tools: Tools, target: Target) -> None:
+    assert tools.commands
+    chassis = target.wiring.gateways[target.nodes[0]]
+    await tools.commands.run(target.wiring.ovn, "sh", "-c", PREFER, "sh", chassis)
+
+
+def iscsi(target: Target) -> list[Cut]:
+    """The target's iSCSI connections. Other traffic on the same network passes."""
+    return [
+        Cut(target.wiring.iscsi, sender, receiver, protocol="tcp", ports=(iscsi_targets.PORT,))
+        for node in target.nodes
+        if target.wiring.iscsi
+        for sender, receiver in ((node, None), (None, node))
+    ]
+
+
+async def _cut_iscsi(tools: Tools, target: Target) -> None:
+    assert tools.network
+    await tools.network.cut(iscsi(target))
+
+
+GATEWAY_LOSS = Fault(
+    name="gateway-loss",
+    needs=("power", "commands"),
+    description="power cut of {target}, a compute node that was made the active gateway of all routers",
+    prepare=_move_routers,
+    inject=POWER_LOSS.inject,
+    heal=POWER_LOSS.heal,
+    lasts=DURATION,
+    nothing_moves=True,
+    needs_server=True,
+    default_targets=(GATEWAY,),
+)
+ISCSI_CUT = Fault(
+    name="iscsi-cut",
+    needs=("network",),
+    description="only the iSCSI connections of {target} are cut",
+    inject=_cut_iscsi,
+    heal=network.mend,
+    cuts=iscsi,
+    lasts=DURATION,
+    visible_to_clients=True,
+    needs_server=True,
+    default_targets=(f"active:{block_storage.NAME}",),
+)
+
+FAULTS = (GATEWAY_LOSS, ISCSI_CUT)
