@@ -41,7 +41,7 @@ def blueprint(compute: Api, cluster: Cluster) -> Part:
     )
     workers = Program(
         "conductor",
-        "nova-conductor.service",  # with the scheduler
+        "nova-conductor.service",  # with the scheduler, whose package would only add a unit that starts by itself
         "nova-conductor",
         command=(WORKERS,),
         small_host=tuple(
@@ -56,7 +56,6 @@ def blueprint(compute: Api, cluster: Cluster) -> Part:
         config=CONFIG,
         settings=settings(cluster),
         programs=(*apis, workers, console.PROXY),
-        packages=("nova-scheduler",),
         files=(
             File(ENTRY, (node.source("compute_api"),), restarts=tuple(api.unit for api in apis)),
             File(WORKERS, (node.source("compute_workers"),), mode=0o755, restarts=(workers.unit, apis[0].unit)),

@@ -431,3 +431,10 @@ def test_the_table_of_ports_in_the_docs_is_complete(whole: Cluster) -> None:
     assert set(documented()) == {
         port for port in listeners if port.reach is not Reach.HOST or (port.number, port.process) not in wider
     }
+
+
+def test_no_package_of_a_program_brings_a_unit_that_is_not_in_the_design(whole: Cluster) -> None:
+    """Debian would start it, and with it MariaDB, RabbitMQ and Keystone, outside of Pacemaker."""
+    for host in work_out(whole).all_hosts.values():
+        programs = (name for name in host.packages if re.match("(nova|neutron|cinder|glance|heat)-(?!common)", name))
+        assert {f"{name}.service" for name in programs} <= {unit.name for unit in host.units}
