@@ -282,22 +282,15 @@ def _balancer(evidence: Evidence, service: Service, before: float) -> Iterator[P
             and file.text
             and re.search(rf"^(backend|listen) {re.escape(service.name)}\s*$", file.text, re.MULTILINE)
         ):
-            text = _without_other_backends(file.text, service.name)
-            delay = balancer_delay(text, has_requests=True)
+            delay = balancer_delay(file.text, has_requests=True)
             if delay > before:
                 yield Part(
                     BALANCER,
                     delay - before,
                     f"{path}: inter, fall",
-                    balancer_delay(text) - before,
+                    balancer_delay(file.text) - before,
                 )
             return
-
-
-def _without_other_backends(text: str, name: str) -> str:
-    """HAProxy's configuration without the sections of other services, which may have other intervals."""
-    sections = re.split(r"^(?=(?:backend|listen|frontend|defaults)\b)", text, flags=re.MULTILINE)
-    return "".join(each for each in sections if not each.startswith(("backend", "listen")) or name in each.split()[1:2])
 
 
 def balancer_delay(text: str, *, has_requests: bool = False) -> float:

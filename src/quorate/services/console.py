@@ -43,7 +43,7 @@ def proxies(nova: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
             host: (Listener(PORT, address, "hang_timer.py", Reach.CLUSTER, user=nova.project, is_trusted=True),)
             for host, address in addresses.items()
         },
-        backends=(Backend(f"{nova.name}-{PROXY.name}", PORT, servers, nova.name, "/vnc_lite.html", is_console=True),),
+        backends=(Backend(f"{nova.name}-{PROXY.name}", PORT, servers, nova.name, check="", console_of=nova.name),),
     )
 
 

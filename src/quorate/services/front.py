@@ -245,24 +245,24 @@ frontend statistics
 
 CONSOLE_FRONTEND = """\
     # Its URLs contain tokens.
-    no log
+    http-request set-log-level silent
 """
 CONSOLE_BACKEND = """\
     timeout tunnel 1h
-    # The server starts a process for each connection, so checks are slow and rare.
+    # The server starts a process for each connection.
     timeout connect 5s
-    timeout check 5s
 """
 
 
 def _backend(backend: Backend, cluster: Cluster) -> str:
     limit = f" maxconn {backend.max_requests}" if backend.max_requests else ""
     tls = f" ssl verify required ca-file {INTERNAL_CA} verifyhost {backend.certificate}"
-    interval = " inter 2s" if backend.moves else " inter 60s downinter 10s" if backend.is_console else ""
+    interval = " inter 2s" if backend.moves else ""
+    track = f" no-check observe none track {backend.console_of}/{{}}" if backend.console_of else ""
     servers = "".join(
-        f"    server {host} {address}{interval}{limit}{tls}{CUT_OFF}\n" for host, address in backend.servers.items()
+        f"    server {host} {address}{track.format(host)}{interval}{limit}{tls}{CUT_OFF}\n"
+        for host, address in backend.servers.items()
     )
-    statuses = ",".join(map(str, backend.healthy))
     return f"""
 frontend {backend.name}
     maxconn {CONNECTIONS}
@@ -274,16 +274,21 @@ frontend {backend.name}
     http-request del-header X-Forwarded-Prefix
     http-request set-header X-Forwarded-Proto https
     option forwardfor
-{CONSOLE_FRONTEND if backend.is_console else ""}    default_backend {backend.name}
+{CONSOLE_FRONTEND if backend.console_of else ""}    default_backend {backend.name}
 
 backend {backend.name}
-{CONSOLE_BACKEND if backend.is_console else ""}\
+{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
+
+
+def _check(backend: Backend, cluster: Cluster) -> str:
+    statuses = ",".join(map(str, backend.healthy))
+    return f"""\
     # Asked as by a client: some services answer 400 to a host that they don't know.
     option httpchk
     http-check send meth GET uri {backend.check} ver HTTP/1.1 hdr Host {cluster.front.ip}:{backend.port} \
 hdr X-Forwarded-Proto https
     http-check expect status {statuses}
-{servers}"""
+"""
 
 
 DROP_IN = f"""\

@@ -268,8 +268,8 @@ class Backend:
     """Whether a single server is active, and checks have to find it after each move."""
     is_public: bool = True
     """False: only hosts on the front's own network can connect."""
-    is_console: bool = False
-    """Whether it has WebSockets that may be idle for long, tokens in its URLs, and a process for each connection."""
+    console_of: str = ""
+    """For a console proxy: the backend whose checks also count for it. Its own would each start a process."""
 
 
 @dataclass(frozen=True)

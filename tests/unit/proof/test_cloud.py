@@ -6,12 +6,10 @@ from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load
 from quorate.cluster.writing import write
 from quorate.design import work_out
-from quorate.proof import services, unmanaged
-from quorate.proof.budget import budgets
+from quorate.proof import unmanaged
 from quorate.proof.dependencies.damage import machine_graph
 from quorate.proof.dependencies.topology import study, what_if
 from quorate.proof.dependencies.tree import FLOATING_IPS, NEW_SERVERS
-from quorate.proof.evidence import designed, read
 
 FILE = """\
 cluster: cloud
@@ -82,10 +80,3 @@ def test_every_program_that_the_watchdog_restarts_has_its_own_effect() -> None:
     watched = {unit.name for host in design.all_hosts.values() for unit in host.units if unit.watched}
     assert {"a compute node", "a gateway", "the iSCSI path", "nova-conductor"} <= found.keys()
     assert all(found[name.removesuffix(".service")].effect != unmanaged.OTHERS for name in watched)
-
-
-def test_the_rare_checks_of_consoles_are_not_in_the_budget_of_other_services() -> None:
-    design = work_out(cloud())
-    evidence = read(designed.documents(design, cloud()))
-    (compute,) = (each for each in services.of_design(design, evidence.pacemaker) if each.name == "compute")
-    assert [each.worst for each in budgets(evidence, compute, None) if each.failure == "process"] == [4.5]

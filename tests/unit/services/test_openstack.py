@@ -105,7 +105,7 @@ def test_it_listens_and_is_monitored_on_internal_addresses(whole: Cluster, name:
 @pytest.mark.parametrize("name", ALL)
 def test_the_front_reserves_threads_for_monitors(whole: Cluster, name: str) -> None:
     built = part(name, whole)
-    for backend in (each for each in built.backends if not each.is_console):
+    for backend in (each for each in built.backends if not each.console_of):
         port = next(iter(backend.servers.values())).partition(":")[2]
         written = (text(file) for file in built.files["ctl1"] if file.path.startswith("/etc/quorate/uwsgi/"))
         ini = next(each for each in written if f":{port}\n" in each)
@@ -124,7 +124,7 @@ def test_its_servers_have_the_certificate_that_haproxy_expects(whole: Cluster, n
         for address, certificate, key in re.findall(r"^https-socket = (.*),(.*),(.*)$", inis, re.MULTILINE)
     }
     assert built.backends
-    for backend in (each for each in built.backends if not each.is_console):
+    for backend in (each for each in built.backends if not each.console_of):
         for path in listening[backend.servers["ctl1"]]:
             assert files[path].content == (Secret(f"internal-{backend.certificate}"),)
 
