@@ -12,6 +12,7 @@ services:
   placement:
   compute: # Nova
   network: # Neutron with OVN
+    processes: 4 # half the default, for the 4 GB of a lab node
     provider_networks: # for routers and floating IPs; in the lab, this machine is 198.19.0.1 on the first one
       public: {nic: ext0}
   block-storage: {store: drbd} # Cinder, with volumes on two nodes

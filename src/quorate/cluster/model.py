@@ -13,6 +13,9 @@ from pydantic import BaseModel, ConfigDict, Field
 
 from quorate.cluster.facility import Facility, Need, Waiver
 
+SINGLE_THREADED_PROCESSES = 8
+"""The usual number of processes of an API with one thread per process, on any host."""
+
 
 class Model(BaseModel):
     """Immutable. An unknown key is an error."""
@@ -212,6 +215,8 @@ class NetworkService(Api):
     provider_networks: dict[str, ProviderNetwork] = {}
     gateways: tuple[str, ...] = ()
     """The hosts through which routers reach provider networks."""
+    processes: int = SINGLE_THREADED_PROCESSES
+    """The processes of its API on each node."""
 
 
 class BlockStorage(Api):

@@ -5,7 +5,7 @@ are more of them. On a controller, the traffic of servers would compete with Cor
 whenever Pacemaker fences the node. A cluster file without compute nodes has no other hosts than controllers.
 """
 
-from quorate.cluster.model import Api, NetworkService, ProviderNetwork
+from quorate.cluster.model import SINGLE_THREADED_PROCESSES, Api, NetworkService, ProviderNetwork
 from quorate.cluster.schema import WrittenNetworkService, WrittenProviderNetwork
 from quorate.cluster.worked import Worked
 
@@ -28,7 +28,9 @@ def work_out_network(
     gateways = written.gateways or connected
     if gateways:
         gateways = worked.choose(GATEWAYS, written.gateways, connected, "every host with a provider network")
-    return NetworkService(**dict(service), provider_networks=networks, gateways=gateways)
+    path, why = ("services", "network", "processes"), "six requests at a time on each node"
+    processes = worked.choose(path, written.processes, SINGLE_THREADED_PROCESSES, why)
+    return NetworkService(**dict(service), provider_networks=networks, gateways=gateways, processes=processes)
 
 
 def _provider_network(

@@ -44,6 +44,7 @@ from quorate.cluster.values import (
     Name,
     Names,
     Port,
+    Processes,
     Region,
     Replicas,
     Size,
@@ -193,6 +194,7 @@ class WrittenNetworkService(WrittenApi):
     engine: Annotated[str | None, BeforeValidator(word("neutron"))] = None
     provider_networks: dict[str, WrittenProviderNetwork] = Field(default_factory=dict)
     gateways: Names = None
+    processes: Processes = None
 
 
 class WrittenBlockStorage(WrittenApi):

@@ -220,6 +220,13 @@ def _mtu(value: object) -> int:
     return mtu
 
 
+def _processes(value: object) -> int:
+    count = _whole(value)
+    if not 4 <= count <= 64:
+        raise wrong("bad-setting", f"an API can't have {count} processes", "Write 4 to 64. Two are kept for monitors.")
+    return count
+
+
 def _vlans(value: object) -> tuple[Vlans, ...]:
     """VLAN IDs and ranges of them: `100-199`, `300`, or a list."""
     return tuple(map(_vlan_range, value if isinstance(value, list) else [value]))
@@ -314,6 +321,7 @@ Region = Annotated[str | None, BeforeValidator(_region)]
 Interfaces = Annotated[tuple[str, ...] | None, BeforeValidator(_interfaces)]
 Interface = Annotated[str | None, BeforeValidator(_interface)]
 Mtu = Annotated[int | None, BeforeValidator(_mtu)]
+Processes = Annotated[int | None, BeforeValidator(_processes)]
 VlanRanges = Annotated[tuple[Vlans, ...] | None, BeforeValidator(_vlans)]
 BmcUser = Annotated[str | None, BeforeValidator(_bmc_user)]
 Cipher = Annotated[int | None, BeforeValidator(_cipher)]

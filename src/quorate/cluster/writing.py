@@ -164,6 +164,8 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
         spelled |= {"backup": {key: value for key, value in written.items() if value}}
     if isinstance(service, BlockStorage) and service.backup:
         spelled |= {"backup": {service.backup.kind: service.backup.options}}
+    if isinstance(service, NetworkService):
+        spelled |= {"processes": service.processes}
     if isinstance(service, NetworkService) and service.provider_networks:
         networks = {name: _provider_network(network) for name, network in service.provider_networks.items()}
         spelled |= {"provider_networks": networks, "gateways": list(service.gateways)}

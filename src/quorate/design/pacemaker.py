@@ -35,10 +35,16 @@ IPC_BUFFER = 1024**2
 A new coordinator reads the whole CIB several times at once. The default of 128 KiB has room for one copy, and the next
 one is sent 1.5 s later. In the lab, this lengthened the failover of a coordinator by up to 7 s.
 """
-DROP_IN = f"""\
+SMALL_IPC_BUFFER = 64 * 1024
+"""The same for a whole cloud on three slow nodes. Its CIB is larger than this, so it is compressed to a few KiB.
+
+pacemakerd connects to one of its daemons each second. Clearing three large buffers for each connection takes half of
+Pacemaker's processor time on such a node.
+"""
+DROP_IN = """\
 [Service]
 # Pacemaker reads this when it starts; a restart only for this isn't worth an interruption.
-Environment=PCMK_ipc_buffer={IPC_BUFFER}
+Environment=PCMK_ipc_buffer={buffer}
 # Its daemons get processor time before the services. Pacemaker kills one that doesn't answer for 5 s, and the other
 # nodes then fence this one. Agents get the normal priority from Pacemaker.
 Nice=-10
@@ -81,7 +87,7 @@ def foundation(cluster: Cluster) -> Part:
     files = (
         File("/etc/sysctl.d/60-quorate.conf", (KERNEL_SETTINGS,), restarts=(KERNEL_UNIT,)),
         File(f"/etc/systemd/system/{KERNEL_UNIT}", (KERNEL_UNIT_FILE,), restarts=(KERNEL_UNIT,)),
-        File("/etc/systemd/system/pacemaker.service.d/quorate.conf", (DROP_IN,)),
+        File("/etc/systemd/system/pacemaker.service.d/quorate.conf", (DROP_IN.format(buffer=_buffer(cluster)),)),
         File(corosync.PATH, (corosync.conf(cluster),), restarts=("corosync.service",)),
         File("/etc/corosync/authkey", (Secret(AUTHKEY),), mode=0o400, restarts=("corosync.service",)),
     )
@@ -93,6 +99,11 @@ def foundation(cluster: Cluster) -> Part:
         units=dict.fromkeys(cluster.nodes, units),
         listeners={name: tuple(_listeners(name, cluster)) for name in cluster.nodes},
     )
+
+
+def _buffer(cluster: Cluster) -> int:
+    is_slow = len(cluster.nodes) == 3 and cluster.token.total_seconds() > 1
+    return SMALL_IPC_BUFFER if is_slow and cluster.services.compute and cluster.services.network else IPC_BUFFER
 
 
 def _listeners(host: str, cluster: Cluster) -> Iterator[Listener]:

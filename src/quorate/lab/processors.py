@@ -51,16 +51,20 @@ def assign(busy: Mapping[int, float], now: Mapping[int, int], processors: list[i
 def sessions(leaders: set[int]) -> dict[int, dict[int, int]]:
     """By session leader: the processes of its session, each with the clock ticks that it has run (proc_pid_stat(5))."""
     found: dict[int, dict[int, int]] = defaultdict(dict)
-    for folder in Path("/proc").glob("[0-9]*"):
+    # Without pathlib, which would take most of the time for the 400 processes of a cloud.
+    for process in map(int, filter(str.isdigit, os.listdir("/proc"))):  # noqa: PTH208
         with contextlib.suppress(OSError):
-            fields = (folder / "stat").read_text().rpartition(")")[2].split()
-            if (leader := int(fields[3])) in leaders:
-                found[leader][int(folder.name)] = int(fields[11]) + int(fields[12])
+            if (leader := os.getsid(process)) in leaders:
+                with open(f"/proc/{process}/stat", "rb", buffering=0) as stat:  # noqa: PTH123
+                    fields = stat.read(1024).rpartition(b")")[2].split()
+                found[leader][process] = int(fields[11]) + int(fields[12])
     return found
 
 
 def _pin(process: int, processor: int) -> None:
     with contextlib.suppress(OSError):  # the process may have ended
+        if os.sched_getaffinity(process) == {processor}:
+            return
         for thread in Path(f"/proc/{process}/task").iterdir():
             os.sched_setaffinity(int(thread.name), {processor})
 

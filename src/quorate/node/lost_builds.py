@@ -41,7 +41,8 @@ def end_lost_builds(manager: Any, context: Any) -> None:
                 log.exception("The lost build of %s couldn't be ended", request.instance_uuid)
     building = {"vm_state": "building", "deleted": False}
     for server in objects.InstanceList.get_by_filters(context, building, expected_attrs=[]):
-        if not server.host and times.is_older_than(server.updated_at or server.created_at, QUEUE_LIMIT):
+        limit = QUEUE_LIMIT if server.task_state else REQUEST_LIMIT  # without a task, it is in no queue
+        if not server.host and times.is_older_than(server.updated_at or server.created_at, limit):
             _fail(manager.compute_task_mgr, context, server.uuid)
 
 

@@ -206,7 +206,7 @@ defaults
     timeout http-request 10s
     timeout http-keep-alive 10s
     # A service's threads may all be waiting for the database.
-    timeout queue 30s
+    timeout queue {limit // 2}s
     timeout check 2s
 
     balance leastconn

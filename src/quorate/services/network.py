@@ -12,7 +12,6 @@ from quorate.services import chassis, openstack, ovn
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import Endpoint, File, Part, join
-from quorate.services.programs import SINGLE_THREADED_PROCESSES
 
 NAME = "network"
 PORT = 9696
@@ -33,6 +32,7 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         ENTRY,
         port=PORT,
         threads=1,
+        processes=network.processes,
         # OVN's driver finds the processes that belong together by the time of their start.
         uwsgi=("start-time = %t",),
         # By default it also reads Debian's ml2_conf.ini, which would override the settings of the plugin.
@@ -77,7 +77,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "core_plugin": "ml2",
             "service_plugins": Default("ovn-router"),
             # Neutron logs an error every few seconds if more processes have registered for OVN's events.
-            "api_workers": str(SINGLE_THREADED_PROCESSES),
+            "api_workers": str(network.processes),
         },
         "ml2": {
             "type_drivers": Default("local,flat,vlan,geneve"),

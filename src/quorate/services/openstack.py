@@ -55,7 +55,6 @@ from quorate.services.programs import (
     PROCESSES,
     RESERVED_THREADS,
     SHARED_MEMORY,
-    SINGLE_THREADED_PROCESSES,
     START_TIMEOUT,
     STOP_TIMEOUT,
     STOP_TIMEOUT_WITH_WORK,
@@ -266,7 +265,7 @@ def _listeners(service: Service, program: Program, host: str, cluster: Cluster) 
 
 
 def _backend(service: Service, program: Program, on: tuple[str, ...], cluster: Cluster) -> Backend:
-    threads = PROCESSES * program.threads if program.threads > 1 else SINGLE_THREADED_PROCESSES
+    threads = PROCESSES * program.threads if program.threads > 1 else program.processes
     return Backend(
         name=service.name if program is service.programs[0] else f"{service.name}-{program.name}",
         port=program.front_port or program.port,

@@ -8,7 +8,7 @@ again as soon as it ends. The agent also ends those that hang.
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from quorate.cluster.model import Cluster
+from quorate.cluster.model import SINGLE_THREADED_PROCESSES, Cluster
 from quorate.services import database_plugin, oslo
 from quorate.services.oslo import Own
 from quorate.services.parts import Account, Endpoint, File, KeyRepository, Schema
@@ -38,8 +38,6 @@ PROCESSES = 2
 """Processes of a program on a small host; larger hosts run more."""
 FOURTH_PROCESSOR = "/sys/devices/system/cpu/cpu3"
 """A small host doesn't have it."""
-SINGLE_THREADED_PROCESSES = 8
-"""Processes of a program with one thread per process, on any host."""
 SHARED_MEMORY = "/usr/lib/quorate/shared_memory.py"
 """The path of `quorate.node.shared_memory`."""
 HANG_TIMER = "/usr/lib/quorate/hang_timer.py"
@@ -80,6 +78,8 @@ class Program:
     """The HTTP statuses that HAProxy's check accepts. Only then does the server get requests."""
     threads: int = THREADS
     """Threads per process. Programs made for eventlet need 1, because their locks don't work between threads."""
+    processes: int = SINGLE_THREADED_PROCESSES
+    """Its processes, if each has one thread."""
     patience: int = 0
     """Seconds after which uWSGI replaces a process that still handles the same request. 0: the usual limit."""
     uwsgi: tuple[str, ...] = ()
@@ -184,7 +184,7 @@ need-app = true
 single-interpreter = true
 enable-threads = true
 threads = {program.threads}
-{BY_CORES if program.threads > 1 else f"processes = {SINGLE_THREADED_PROCESSES}"}
+{BY_CORES if program.threads > 1 else f"processes = {program.processes}"}
 thunder-lock = true
 harakiri = {program.patience or request_limit(cluster)}
 # For how long an upload or a download may stand still; the front's patience. uWSGI's own is 4 s.

@@ -176,6 +176,16 @@ def test_a_server_that_is_off_is_started(create: Callable[[], FirstServer], obje
     assert objects.by_kind["server"][made.id]["status"] == "ACTIVE"
 
 
+def test_a_volume_of_an_interrupted_build_does_not_block_the_next_run(
+    create: Callable[[], FirstServer], objects: Objects, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made = create()
+    monkeypatch.setattr(cloud, "PATIENCE", 1.0)
+    (volume,) = objects.by_kind["volume"].values()
+    volume["status"] = "attaching"
+    assert create() == made
+
+
 def test_a_wrong_password_is_not_tried_for_long(
     server: Server, certificates: tuple[Path, Path], users_see: None
 ) -> None:

@@ -200,7 +200,7 @@ async def _volume(cloud: Cloud) -> str:
     if found and found["status"] == "error":
         await _delete(cloud, "block-storage", f"/v3/volumes/{found['id']}", "volume")
     found = await cloud.ensure("block-storage", "/v3/volumes", "volume", wanted, like=("name",))
-    states = ("available", "in-use", "error")
+    states = ("available", "in-use", "error", "reserved", "attaching")  # the last two: after an interrupted build
     found = await cloud.follow("block-storage", f"/v3/volumes/{found['id']}", "volume", states)
     if found.get("status") in (None, "error"):
         raise HostError(
