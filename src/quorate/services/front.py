@@ -16,6 +16,9 @@ The effect of a failed server on clients:
                          can't know whether they were executed. The client decides.
     all threads are busy a delay of `timeout queue` at most. That is usual while services wait for the database.
 
+On slow nodes (`slow_nodes`) checks are less frequent and wait longer. They would keep an idle node busy, and cut off
+the requests of a busy one.
+
 The algorithm is `leastconn`. Requests take from milliseconds (a token) to minutes (an image). A hanging server collects
 connections, so it gets fewer new ones even before its checks fail. There is no stickiness, because every server can
 answer every request.
@@ -189,7 +192,7 @@ global
 
 
 def _defaults(cluster: Cluster) -> str:
-    limit = request_limit(cluster)
+    limit, often = request_limit(cluster), stretched(2, cluster, 5)
     return f"""
 defaults
     mode http
@@ -200,14 +203,14 @@ defaults
     option log-health-checks
 
     # Includes the beginning of TLS, for which a busy server needs a moment. A lost packet is repeated after 1 s.
-    timeout connect 2s
+    timeout connect {often}s
     timeout client {limit}s
     timeout server {limit}s
     timeout http-request 10s
     timeout http-keep-alive 10s
     # A service's threads may all be waiting for the database.
     timeout queue {limit // 2}s
-    timeout check 2s
+    timeout check {stretched(2, cluster, 10)}s
 
     balance leastconn
     # Connections to the servers aren't kept: one that waits for its next request would hold up one of a service's few
@@ -222,8 +225,8 @@ defaults
     # doesn't count as a failed check itself: the request that tipped the scale would be cut off with the server's
     # others (shutdown-sessions), instead of going to another one. A check costs a server as much as a request, and
     # every node checks every server. So there are few while nothing fails.
-    default-server check inter 4s fastinter 500ms downinter 2s fall 2 rise 2 observe layer4 error-limit 1 \
-on-error fastinter
+    default-server check inter {stretched(4, cluster, 20)}s fastinter 500ms downinter {often}s fall 2 rise 2 \
+observe layer4 error-limit 1 on-error fastinter
 """
 
 
@@ -257,7 +260,7 @@ CONSOLE_BACKEND = """\
 def _backend(backend: Backend, cluster: Cluster) -> str:
     limit = f" maxconn {backend.max_requests}" if backend.max_requests else ""
     tls = f" ssl verify required ca-file {INTERNAL_CA} verifyhost {backend.certificate}"
-    interval = " inter 2s" if backend.moves else ""
+    interval = f" inter {stretched(2, cluster, 5)}s" if backend.moves else ""
     track = f" no-check observe none track {backend.console_of}/{{}}" if backend.console_of else ""
     servers = "".join(
         f"    server {host} {address}{track.format(host)}{interval}{limit}{tls}{CUT_OFF}\n"
