@@ -24,8 +24,9 @@ if __name__ == "__main__":
         secure.sendall(UPGRADE.format(path=path, host=url.netloc).encode())
         while answers.readline().strip():
             pass
-        answer = answers.read(answers.read(2)[1])
+        frames = filter(None, iter(lambda: answers.read(answers.read(2)[1]), None))  # some are empty
+        answer = next(frames)
         for message in MESSAGES:  # short binary frames, with a mask of zeros (RFC 6455)
             secure.sendall(bytes([0x82, 0x80 | len(message), 0, 0, 0, 0]) + message)
-            answer = answers.read(answers.read(2)[1])
+            answer = next(frames)
     print(json.dumps({"screen": answer[24:].decode(), "token": path.rpartition("=")[2]}))

@@ -123,9 +123,9 @@ def test_only_a_compute_node_without_servers_can_be_removed(cloud: Site) -> None
     idle, busy = sorted(("cmp1", "cmp2"), key=lambda name: "instance-" in cloud.on(name, "ls", "/etc/libvirt/qemu"))
     both = cloud.file.read_text()
     try:
-        cloud.file.write_text(both.replace("[cmp1, cmp2]", f"[{idle}]"))
+        cloud.file.write_text(both.replace("cmp1, cmp2", idle))
         assert busy in cloud.quorate("apply", status=1).stderr
-        cloud.file.write_text(both.replace("[cmp1, cmp2]", f"[{busy}]"))
+        cloud.file.write_text(both.replace("cmp1, cmp2", busy))
         cloud.quorate("apply")
         assert openstack(cloud, "hypervisor", "list", "-f", "value", "-c", "Hypervisor Hostname") == busy
     finally:

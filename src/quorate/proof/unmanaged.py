@@ -44,8 +44,8 @@ def predictions(cluster: Cluster, design: Design) -> Iterator[Unmanaged]:
     if cluster.compute_nodes:
         yield Unmanaged("a compute node", "its servers stop", "they start again with the node", None)
     if network and network.gateways:
-        seconds = chassis.FAILOVER if len(network.gateways) > 1 else None
-        recovery = f"they fail over in about {seconds:g} s" if seconds else "there is no other gateway"
+        seconds = chassis.FAILOVER if len(network.gateways) > chassis.gateways_needed(cluster) else None
+        recovery = f"they fail over in about {seconds:g} s" if seconds else "a failover needs one more gateway"
         yield Unmanaged("a gateway", "its routers and floating IPs are interrupted", recovery, seconds)
     if cluster.compute_nodes and storage and is_replicated(storage):
         recovery = f"they continue within {initiator.RECONNECT} s after the repair"

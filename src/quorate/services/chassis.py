@@ -71,6 +71,16 @@ def chassis_id(host: str, cluster: str) -> str:
     return str(uuid.uuid5(uuid.NAMESPACE_DNS, f"{host}.{cluster}"))
 
 
+def gateways_needed(cluster: Cluster) -> int:
+    """The number of gateways that must be left for a failover.
+
+    A gateway without any working BFD session considers itself isolated, and doesn't take over. It has sessions with the
+    router's other gateways, and with the hosts of the router's servers. All of these servers may be on itself.
+    """
+    gateways = cluster.services.network.gateways if cluster.services.network else ()
+    return min(len(gateways), 2 if cluster.compute_nodes.keys() & gateways else 1)
+
+
 def bridge(interface: str) -> str:
     """The name of an interface's bridge."""
     return f"br-{interface[3 - LONGEST_NAME :]}"

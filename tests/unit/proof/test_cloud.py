@@ -19,7 +19,7 @@ compute-nodes:
   cmp2: {%s}
 services:
   {database: , messaging: , identity: , image: , placement: , compute: , block-storage: {store: drbd},
-   network: {provider_networks: {public: {nic: ext0}}}}
+   network: {provider_networks: {public: {nic: ext0, on: [cmp1, cmp2, ctl3]}}}}
 facility: {racks: {r1: , r2: }, feeds: {a: , b: }, switches: {s1: }, machines: {%s}}
 """
 
@@ -53,6 +53,13 @@ def test_the_loss_of_a_rack_names_its_servers_and_leaves_the_controllers_alone()
     assert "fails over if cmp2 is active" in found.pop(FLOATING_IPS).what
     assert {each.verdict for each in found.values()} == {"no impact"}
     assert machine_graph(design, cluster).damage(["r2"]).powerless == ("cmp2",)
+
+
+@pytest.mark.parametrize(("on", "parts"), [("cmp1, cmp2", {"cmp1", "cmp2"}), ("ctl2, ctl3", set())])
+def test_the_last_of_two_gateways_needs_another_host_to_take_over(on, parts) -> None:
+    cluster = load((FILE % ("", "")).replace("cmp1, cmp2, ctl3", on).encode(), "cloud.yaml")
+    found = study(cluster, work_out(cluster)).weaknesses
+    assert {part for each in found for part in each.parts if part in cluster.all_hosts} == parts
 
 
 def test_their_keys_are_written_as_they_are_read() -> None:

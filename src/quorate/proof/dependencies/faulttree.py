@@ -39,6 +39,7 @@ from quorate.proof.dependencies.cutsets import cut_sets
 from quorate.proof.dependencies.hardware import Hardware
 from quorate.proof.dependencies.tree import BALANCED, FLOATING_IPS, NEW_SERVERS, QUORUM, Tree
 from quorate.services import links, ovn
+from quorate.services.chassis import gateways_needed
 from quorate.services.database import ADDRESS
 from quorate.services.front import ADDRESS as FRONT
 from quorate.services.parts import Location, Primitive
@@ -55,7 +56,7 @@ def build(design: Design, cluster: Cluster) -> Tree:
     if cluster.compute_nodes:
         tops[NEW_SERVERS] = builder.chassis(NEW_SERVERS, "compute node", tuple(cluster.compute_nodes))
     if (network := cluster.services.network) and network.gateways:
-        tops[FLOATING_IPS] = builder.chassis(FLOATING_IPS, "gateway", network.gateways)
+        tops[FLOATING_IPS] = builder.chassis(FLOATING_IPS, "gateway", network.gateways, gateways_needed(cluster))
         builder.active[FLOATING_IPS] = network.gateways
         builder.left_out.append("the interfaces and switches of provider networks")
     tops |= {name: builder.goal(name, goal) for name, goal in cluster.facility.goals.items()}
@@ -143,14 +144,16 @@ class Builder(Hardware):
                     self.left_out.append(f"the {service.store.kind} store of {name}")
         return self.gate(gate, f"{name} is down", children)
 
-    def chassis(self, name: str, kind: str, hosts: Sequence[str]) -> str:
-        """One of these hosts is enough, if it has its link for tunnels. They need neither quorum nor fencing."""
+    def chassis(self, name: str, kind: str, hosts: Sequence[str], needed: int = 1) -> str:
+        """Some of these hosts are needed, with their links for tunnels. They need neither quorum nor fencing."""
         internal = self.cluster.networks_for(Use.SSH)[0].name
         for host in hosts:
             children = [self.alive(host), self.link(host, internal)]
             self.left[name, host] = self.gate(f"chassis {host}", f"{host} is unreachable", children)
         lost = [self.left[name, host] for host in hosts]
-        every = self.gate(f"hosts of {name}", f"no {kind} is left", lost, len(lost), code="replicas-together")
+        words = f"no {kind} is left" if needed == 1 else f"no two {kind}s are left, and one alone doesn't take over"
+        code = "single-part" if needed == len(lost) else "replicas-together"
+        every = self.gate(f"hosts of {name}", words, lost, len(lost) - needed + 1, code)
         return self.gate(f"service {name}", f"{name} are unavailable", [every])
 
     def goal(self, name: str, goal: Need) -> str:
