@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import Design, work_out
 from quorate.drill.faults import FAULTS, Cut, Fault, Fencing, Tools, netem, network, targets
@@ -21,6 +22,8 @@ from quorate.hosts import Hosts
 from quorate.live.state import State
 
 NODES = ("ctl1", "ctl2", "ctl3")
+EXAMPLE = Path(__file__).parents[3] / "examples/cloud.yaml"
+CLOUD = work_out(load(EXAMPLE.read_bytes(), EXAMPLE.name))
 
 
 @pytest.fixture
@@ -133,7 +136,7 @@ def test_the_properties_of_a_fault_are_consistent(fault: Fault, design: Design) 
             "a real cluster has no other tools"
         )
     for usual in fault.default_targets:
-        aim = targets.parse(usual.replace("*", "database"), design)
+        aim = targets.parse(usual.replace("*", "database"), CLOUD if fault.needs_server else design)
         fault.check_aim(aim)
 
 

@@ -84,8 +84,8 @@ def test_targets_that_do_not_fit_the_fault(fault: str, on: str, what: str) -> No
 
 @pytest.mark.parametrize("fault", ["gateway-loss", "iscsi-cut"])
 def test_faults_of_servers_need_one(fault: str) -> None:
-    assert compute_nodes.is_possible(drill(FIRST, fault=fault))
-    assert not compute_nodes.is_possible(drill(None, fault=fault))
+    assert compute_nodes.is_possible(FAULTS[fault], drill(FIRST))
+    assert not compute_nodes.is_possible(FAULTS[fault], drill(None))
     with pytest.raises(InputError, match="needs the first server"):
         parse_target(drill(None, fault=fault))
 

@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from quorate.converge import compute_nodes
-from quorate.drill.faults import cloud, processes
+from quorate.drill.faults import Fault, cloud, processes
 from quorate.drill.faults.targets import GATEWAY, Aim, Target
 from quorate.drill.prediction.forecast import Forecast
 from quorate.drill.spec import Drill
@@ -20,13 +20,13 @@ def spare_gateways(drill: Drill) -> list[str]:
     return [name for name in gateways if name in drill.cluster.compute_nodes and name != busy]
 
 
-def is_possible(drill: Drill) -> bool:
-    """Whether the cloud has what the fault needs."""
-    if not drill.fault.needs_server:
+def is_possible(fault: Fault, drill: Drill) -> bool:
+    """Whether the drill's cloud has what the fault needs."""
+    if not fault.needs_server:
         return True
     if drill.server is None:
         return False
-    return bool(spare_gateways(drill)) if drill.fault is cloud.GATEWAY_LOSS else drill.server.has_volume
+    return bool(spare_gateways(drill)) if fault is cloud.GATEWAY_LOSS else drill.server.has_volume
 
 
 def aimed(drill: Drill, aim: Aim) -> Aim:

@@ -56,7 +56,7 @@ def programme(faults: Iterable[Fault], drill: Drill) -> list[tuple[Fault, str]]:
     for fault in faults:
         if fault.missing(drill.tools) or not (fault.safe or drill.tools.in_lab):
             continue
-        if not compute_nodes.is_possible(dataclasses.replace(drill, fault=fault)):
+        if not compute_nodes.is_possible(fault, drill):
             continue
         for on in _domains(drill) if fault.targets_parts else _usual(fault, drill):
             found[fault.name, on] = fault, on
