@@ -23,6 +23,9 @@ ANSWER = ocf.Parameter("answer_timeout", "5", "Seconds in which the server must 
 
 SOON = 1
 """Seconds to wait for a greeting before a start, in case the server runs already."""
+MONITOR_TIMEOUT = 15
+"""Seconds. A monitor with a longer timeout waits longer for the greeting."""
+LATE = "the server sends no greeting within"
 GREETING, ERROR = 0x0A, 0xFF
 """The first byte of the first packet: protocol version 10, or an error."""
 TOO_MANY_CONNECTIONS = 1040
@@ -62,6 +65,8 @@ def stop() -> int:
 def monitor() -> int:
     """Succeeds if the server sends its greeting. Only otherwise it needs the unit's state, which costs a process."""
     why = silence()
+    if why.startswith(LATE) and (more := ocf.extra_time(UNIT.value, MONITOR_TIMEOUT)):
+        why = silence(more)
     if why and not ocf.is_empty(UNIT.value) and ocf.unit_state(UNIT.value)[0] == "activating":
         raise ocf.Failed(f"the server is starting: {why}", ocf.DEGRADED)
     return ocf.judge_unit(UNIT.value, why) if why else ocf.SUCCESS
@@ -88,7 +93,7 @@ def silence(patience: int = 0) -> str:
             connection.connect(SOCKET.value)
             packet = connection.recv(64)
     except BlockingIOError:
-        return f"the server sends no greeting within {patience} s"
+        return f"{LATE} {patience} s"
     except OSError as error:
         return f"no server listens on {SOCKET.value} ({error.strerror})"
     # Three bytes of length, one of sequence, then the greeting, or an error with its number, low byte first.
@@ -111,7 +116,7 @@ def main() -> None:
         [
             ocf.Action("start", start, timeout=180),
             ocf.Action("stop", stop, timeout=60),
-            ocf.Action("monitor", monitor, timeout=15, interval=5),
+            ocf.Action("monitor", monitor, timeout=MONITOR_TIMEOUT, interval=5),
             ocf.Action("validate-all", validate, timeout=10),
         ],
     )

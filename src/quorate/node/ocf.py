@@ -199,6 +199,35 @@ def patience() -> float:
     return int(os.environ.get("OCF_RESKEY_CRM_meta_timeout", "60000")) / 1000 * 2 / 3  # noqa: SIM112
 
 
+def extra_time(unit: str, usual_timeout: int) -> int:
+    """Seconds for which a monitor waits once more for a late answer; 0 if a process of the unit is suspended.
+
+    Slow nodes have monitors with a longer timeout than the usual one. A restart would only add to their load. The time
+    isn't a parameter, because Pacemaker restarts all instances of a resource at once if a parameter changes.
+    """
+    if "OCF_RESKEY_CRM_meta_timeout" not in os.environ or has_suspended_process(unit):
+        return 0
+    return max(0, int(patience() - usual_timeout * 2 / 3))
+
+
+def has_suspended_process(unit: str) -> bool:
+    """Whether a signal has suspended a process of the unit. Its control group tells that without another process."""
+    try:
+        with open(f"{CONTROL_GROUPS}/{unit}/cgroup.procs") as file:
+            return any(map(is_suspended, file.read().split()))
+    except OSError:
+        return False
+
+
+def is_suspended(pid: str) -> bool:
+    """Whether a signal has suspended the process: state T in proc_pid_stat(5)."""
+    try:
+        with open(f"/proc/{pid}/stat", "rb") as stat:
+            return stat.read().rpartition(b")")[2].split()[0] == b"T"
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+
+
 def unit_state(unit: str) -> tuple[str, str]:
     """The ActiveState (active, inactive, failed, ...) and LoadState (loaded, not-found, ...) of a unit."""
     status, output = systemctl("show", "--property=ActiveState,LoadState", unit)

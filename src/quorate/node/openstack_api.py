@@ -47,6 +47,8 @@ WORKERS = ocf.Parameter(
 
 SOON = 2
 """Seconds without an answer until the main process is checked. Before a stop, the whole time to wait for an answer."""
+MONITOR_TIMEOUT = 60
+"""Seconds. A monitor with a longer timeout waits longer for the answer."""
 FIRST_ANSWER = 180
 """Seconds after its start in which a late answer is no failure: all processes prepare themselves at once."""
 STOPPED = "its main process is suspended"
@@ -101,13 +103,17 @@ def stop() -> int:
 
 def monitor() -> int:
     """Succeeds if the service answers. Only otherwise it needs the unit's state, which costs a process."""
-    if silent := silence(ANSWER.seconds):
+    silent = silence(ANSWER.seconds)
+    # Not during a start: a transition waits for the first monitor.
+    if silent and silent.late and (more := ocf.extra_time(UNIT.value, MONITOR_TIMEOUT)) and not is_starting(silent):
+        silent = silence(more)
+    if silent:
         if not is_starting(silent):
             return ocf.judge_unit(UNIT.value, silent.why)
         # Not as degraded: Pacemaker would keep a record of that, also when the service answers.
         ocf.warn(f"the service is starting: {silent.why}")
     for worker in WORKERS.value.split():
-        if any(map(is_suspended, processes(worker))):
+        if ocf.has_suspended_process(worker):
             ocf.warn(f"a process of {worker} is suspended: killing the unit, so that systemd starts it again")
             ocf.systemctl("kill", "--signal=SIGKILL", worker)
     if ocf.check_level() >= 10:
@@ -171,25 +177,7 @@ def worker_failure() -> str:
 
 def main_process_is_stopped() -> bool:
     """Whether a signal has suspended the unit's main process."""
-    return is_suspended(ocf.systemctl("show", "--property=MainPID", "--value", UNIT.value)[1])
-
-
-def processes(unit: str) -> list[str]:
-    """The process IDs of a unit, from its control group. That takes no other process."""
-    try:
-        with open(f"{ocf.CONTROL_GROUPS}/{unit}/cgroup.procs") as file:
-            return file.read().split()
-    except OSError:
-        return []
-
-
-def is_suspended(pid: str) -> bool:
-    """Whether a signal has suspended the process: state T in proc_pid_stat(5)."""
-    try:
-        with open(f"/proc/{pid}/stat", "rb") as stat:
-            return stat.read().rpartition(b")")[2].split()[0] == b"T"
-    except (FileNotFoundError, ProcessLookupError):
-        return False
+    return ocf.is_suspended(ocf.systemctl("show", "--property=MainPID", "--value", UNIT.value)[1])
 
 
 def ask(patience: int) -> str:

@@ -68,6 +68,9 @@ FIRST = ".first-start"
 BEGINS = ".begins"
 """A file in the data folder of the broker that creates the cluster, until it has done so."""
 
+MONITOR_TIMEOUT = 40
+"""Seconds. A monitor with a longer timeout waits longer for the greeting."""
+
 STOP_ANSWER = 5
 """Seconds in which a broker must send its greeting for an orderly stop. A monitor waits longer: on an overloaded node a
 restart would only add load, and clients can use the other brokers."""
@@ -137,6 +140,8 @@ def monitor() -> int:
     timeout, and Pacemaker would take the broker for active.
     """
     state, why = broker()
+    if state == SILENT and (more := ocf.extra_time(UNIT.value, MONITOR_TIMEOUT)):
+        state, why = broker(more)
     if state == UP:
         if os.path.exists(os.path.join(DATA.value, FIRST)):
             finish_start()  # `start` ended while the broker waited for others
@@ -332,7 +337,7 @@ def main() -> None:
         [
             ocf.Action("start", start, timeout=180),
             ocf.Action("stop", stop, timeout=60),
-            ocf.Action("monitor", monitor, timeout=40, interval=5),
+            ocf.Action("monitor", monitor, timeout=MONITOR_TIMEOUT, interval=5),
             ocf.Action("validate-all", validate, timeout=10),
         ],
     )

@@ -52,7 +52,7 @@ from quorate.services.replicated_filesystem import (
     replicated_filesystem,
     with_primary,
 )
-from quorate.services.slow_nodes import interval, stretched
+from quorate.services.slow_nodes import interval, stretched, timeout
 
 NAME = "database"
 DATA = "/var/lib/mysql"
@@ -176,7 +176,7 @@ def server(agent: str, cluster: Cluster) -> Primitive:
         parameters={"unit": UNIT, "socket": SOCKET},
         operations=(
             Operation("start", timeout=START_TIMEOUT),
-            Operation("stop", timeout=STOP_TIMEOUT),
+            Operation("stop", timeout=timeout(STOP_TIMEOUT, cluster)),
             Operation("monitor", timeout=stretched(15, cluster), interval=interval(5, cluster)),
         ),
     )

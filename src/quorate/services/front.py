@@ -47,7 +47,7 @@ from quorate.services.parts import (
     Unit,
     join,
 )
-from quorate.services.slow_nodes import interval, request_limit, stretched
+from quorate.services.slow_nodes import interval, request_limit, stretched, timeout
 
 NAME = "front"
 ADDRESS = f"{NAME}-address"
@@ -118,7 +118,7 @@ def _balancers(cluster: Cluster) -> Part:
         parameters={"unit": UNIT, "url": f"http://127.0.0.1:{STATISTICS_PORT}{HEALTH}", "answer_timeout": "5"},
         operations=(
             Operation("start", timeout=START_TIMEOUT),
-            Operation("stop", timeout=STOP_TIMEOUT),
+            Operation("stop", timeout=timeout(STOP_TIMEOUT, cluster)),
             Operation("monitor", timeout=stretched(15, cluster), interval=interval(5, cluster)),
         ),
     )

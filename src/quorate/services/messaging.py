@@ -57,7 +57,7 @@ from quorate.services.replicated_filesystem import (
     replicated_filesystem,
     with_primary,
 )
-from quorate.services.slow_nodes import interval, stretched
+from quorate.services.slow_nodes import interval, timeout
 
 NAME = "messaging"
 BROKER = f"{NAME}-broker"
@@ -207,8 +207,8 @@ def _broker(cluster: Cluster) -> Primitive:
         parameters={"unit": rabbitmq.UNIT, "cluster": cluster.name, "patience": str(PATIENCE)},
         operations=(
             Operation("start", timeout=START_TIMEOUT),
-            Operation("stop", timeout=rabbitmq.STOP_TIMEOUT),
-            Operation("monitor", timeout=stretched(40, cluster), interval=interval(5, cluster)),
+            Operation("stop", timeout=timeout(rabbitmq.STOP_TIMEOUT, cluster)),
+            Operation("monitor", timeout=timeout(40, cluster), interval=interval(5, cluster)),
         ),
     )
 

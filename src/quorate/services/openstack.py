@@ -67,7 +67,7 @@ from quorate.services.programs import (
     unit,
     uwsgi,
 )
-from quorate.services.slow_nodes import interval, stretched
+from quorate.services.slow_nodes import interval, stretched, timeout
 
 __all__ = ["INTERVAL", "Program", "Service", "Settings", "Text"]
 
@@ -200,11 +200,11 @@ def _clone(resource: str, service: Service, program: Program, cluster: Cluster) 
             parameters=parameters | {"stands_on": f"{database.vip.ip}:{database.port}"},
             operations=(
                 Operation("start", timeout=START_TIMEOUT),
-                Operation("stop", timeout=STOP_TIMEOUT_WITH_WORK if works else STOP_TIMEOUT),
+                Operation("stop", timeout=timeout(STOP_TIMEOUT_WITH_WORK if works else STOP_TIMEOUT, cluster)),
                 # HAProxy notices a failure earlier. The monitor is for the restart.
                 Operation(
                     "monitor",
-                    timeout=60,
+                    timeout=timeout(60, cluster),
                     interval=interval(INTERVAL, cluster) if is_alone else stretched(INTERVAL_OF_SEVERAL, cluster),
                 ),
             ),

@@ -4,6 +4,8 @@ from quorate.cluster.model import Cluster
 
 LONGEST = 60
 """Seconds. No short timeout or interval is stretched beyond it."""
+LONGEST_FOR_SERVERS = 180
+"""The same for servers, which need more processor time to answer or to stop."""
 LONGEST_UNNOTICED = 30
 """Seconds. No monitor of a service without a second instance is less frequent on slow nodes."""
 
@@ -15,6 +17,11 @@ def stretched(seconds: int, cluster: Cluster, longest: int = LONGEST) -> int:
     the node is fenced.
     """
     return max(seconds, min(longest, round(seconds * cluster.token.total_seconds())))
+
+
+def timeout(seconds: int, cluster: Cluster) -> int:
+    """The timeout of a server's stop or monitor. With a longer one, its agent also waits longer for an answer."""
+    return stretched(seconds, cluster, LONGEST_FOR_SERVERS)
 
 
 def interval(seconds: int, cluster: Cluster) -> int:

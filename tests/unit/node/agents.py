@@ -185,6 +185,19 @@ def a_long_start_continues_after_the_action(agent: Agent, folder: Path, monitore
     assert "is starting" in answer.stderr
 
 
+def a_longer_timeout_excuses_a_slow_server_but_no_suspended_one(agent: Agent, folder: Path, usual: int) -> None:
+    """As long as its control group is unknown, a suspended server looks like a slow one."""
+    pid = running(agent, folder)
+    os.kill(pid, signal.SIGSTOP)
+    longer = str((usual + 4) * 1000)
+    assert "within 1 s" in agent("monitor", OCF_RESKEY_CRM_meta_timeout=str(usual * 1000)).stderr
+    assert "within 2 s" in agent("monitor", OCF_RESKEY_CRM_meta_timeout=longer).stderr
+    group = folder / "control-groups" / (folder / "name").read_text()
+    group.mkdir(parents=True)
+    (group / "cgroup.procs").write_text(f"{pid}\n")
+    assert "within 1 s" in agent("monitor", OCF_RESKEY_CRM_meta_timeout=longer).stderr
+
+
 def a_unit_without_processes_needs_no_systemctl(agent: Agent, folder: Path) -> None:
     """On a node that boots, systemctl may take longer than a probe may."""
     group = folder / "control-groups" / (folder / "name").read_text()

@@ -57,6 +57,10 @@ def test_a_server_that_hangs_fails_its_monitor_and_can_be_stopped(agent: Agent, 
     assert agent("start").returncode == SUCCESS, "InnoDB recovers"
 
 
+def test_slow_nodes_get_more_time(agent: Agent, unit: Path) -> None:
+    agents.a_longer_timeout_excuses_a_slow_server_but_no_suspended_one(agent, unit, usual=15)
+
+
 def test_a_long_recovery_is_not_interrupted(agent: Agent, unit: Path) -> None:
     agents.a_long_start_continues_after_the_action(agent, unit, monitored=DEGRADED)
 

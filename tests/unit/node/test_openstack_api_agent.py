@@ -144,6 +144,7 @@ def test_a_service_that_hangs_has_failed(agent: Agent, unit: Path) -> None:
     monitored = agent("monitor")
     assert monitored.returncode == ERR_GENERIC
     assert "the service doesn't answer within 1 s" in monitored.stderr
+    assert "within 2 s" in agent("monitor", OCF_RESKEY_CRM_meta_timeout="64000").stderr, "slow nodes get more time"
 
 
 @pytest.fixture

@@ -121,6 +121,10 @@ def test_a_broker_that_hangs_fails_its_monitor_and_can_be_stopped(agent: Agent, 
     assert agent("start").returncode == SUCCESS
 
 
+def test_slow_nodes_get_more_time(agent: Agent, unit: Path) -> None:
+    agents.a_longer_timeout_excuses_a_slow_server_but_no_suspended_one(agent, unit, usual=40)
+
+
 def test_a_probe_of_a_stopped_broker_doesn_t_wait_for_systemd(agent: Agent, unit: Path) -> None:
     script(unit / "bin/systemctl", "#!/bin/sh\nexec sleep 60\n")
     started = time.monotonic()
