@@ -10,6 +10,7 @@ PAGE = Path(__file__).parents[1] / "docs/operating.md"
 REACHES = {
     "everywhere": Reach.CLIENTS,
     "its network": Reach.NETWORK,
+    "the nodes and compute nodes": Reach.CLOUD,
     "the nodes": Reach.CLUSTER,
     "the node itself": Reach.HOST,
 }

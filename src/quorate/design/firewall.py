@@ -140,11 +140,16 @@ def _rules(protocol: str, address: str, allowed: tuple[str, ...], ports: tuple[i
 
 def _allowed(listener: Listener, cluster: Cluster) -> Iterator[str]:
     """The sources that may connect, as addresses or networks."""
+    if listener.reach is Reach.CLOUD and cluster.compute_nodes:
+        # All their addresses: one without a link to the listener's network connects through a router.
+        hosts = (*cluster.nodes.values(), *cluster.compute_nodes.values())
+        yield from (str(link.address.ip) for host in hosts for link in host.links.values())
+        return
     for network in _networks(listener.address, cluster):
         match listener.reach:
             case Reach.CLUSTER:
                 yield from (str(each.address_on(network.name)) for each in _linked(network, cluster))
-            case Reach.NETWORK:
+            case Reach.NETWORK | Reach.CLOUD:
                 yield str(network.cidr)
 
 

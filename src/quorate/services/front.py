@@ -140,7 +140,7 @@ def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections:
 
 def _listeners(host: str, cluster: Cluster, backends: tuple[Backend, ...]) -> tuple[Listener, ...]:
     internal = str(cluster.internal_address(host))
-    ports = {each.port: Reach.CLIENTS if each.is_public else Reach.NETWORK for each in backends}
+    ports = {each.port: Reach.CLIENTS if each.is_public else Reach.CLOUD for each in backends}
     return (
         *(Listener(port, str(cluster.front.ip), "haproxy", reach, user="haproxy") for port, reach in ports.items()),
         Listener(STATISTICS_PORT, internal, "haproxy", Reach.NETWORK, user="haproxy"),

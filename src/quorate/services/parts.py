@@ -217,6 +217,8 @@ class Reach(enum.StrEnum):
     """The host itself: the listener has a loopback address."""
     CLUSTER = "cluster"
     """The cluster's nodes only."""
+    CLOUD = "cloud"
+    """The nodes and the compute nodes. If the cluster file lists no compute nodes, the same as `NETWORK`."""
     NETWORK = "network"
     """Any host on the network of the listener's address, such as an operator's; none from behind a router."""
     CLIENTS = "clients"
@@ -267,7 +269,7 @@ class Backend:
     moves: bool = False
     """Whether a single server is active, and checks have to find it after each move."""
     is_public: bool = True
-    """False: only hosts on the front's own network can connect."""
+    """False: clients can't connect (`Reach.CLOUD`)."""
     console_of: str = ""
     """For a console proxy: the backend whose checks also count for it. Its own would each start a process."""
 

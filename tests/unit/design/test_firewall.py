@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from tests.programs import need
 
+from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
 from quorate.design.firewall import RULES, filters, rules
@@ -93,25 +94,36 @@ print(sh("nft", "list", "tables", capture_output=True, text=True).stdout)
 """
 
 
-def test_the_rules_admit_only_the_allowed_sources(cluster: Cluster, tmp_path: Path) -> None:
-    (tmp_path / "rules").write_text(rules(cluster, LISTENERS))
-    (tmp_path / "trial.py").write_text(TRIAL)
-    # Port 4711 isn't in the design, so it stays open.
-    ports = [["10.20.0.21", 5000], [NODE, 5000], [NODE, 8404], [NODE, 25672], [NODE, 4711]]
-    given = ([NODE, "10.20.0.21"], [OTHER, OUTSIDER, ROUTED], ports)
-    result = in_a_namespace(sys.executable, tmp_path / "trial.py", tmp_path / "rules", *map(json.dumps, given))
+def admitted(text: str, sources: list[str], ports: list[tuple[str, int]], folder: Path) -> dict[str, set]:
+    """By source: the ports to which it can connect with these rules."""
+    (folder / "rules").write_text(text)
+    (folder / "trial.py").write_text(TRIAL)
+    given = ([NODE, "10.20.0.21"], sources, ports)
+    result = in_a_namespace(sys.executable, folder / "trial.py", folder / "rules", *map(json.dumps, given))
     if "Operation not supported" in result.stderr or "Unknown device type" in result.stderr:
         pytest.skip("this machine's kernel has no veth devices")
     assert result.returncode == 0, result.stderr
     answered, *tables = result.stdout.splitlines()
-    came_in: dict[str, list[tuple[str, int]]] = {OTHER: [], OUTSIDER: [], ROUTED: []}
-    for source, address, port in json.loads(answered):
-        came_in[source].append((address, port))
-    everybody = [("10.20.0.21", 5000), (NODE, 4711)]
-    assert sorted(came_in[OTHER]) == sorted((address, port) for address, port in ports)
-    assert sorted(came_in[OUTSIDER]) == sorted([*everybody, (NODE, 8404)])
-    assert sorted(came_in[ROUTED]) == sorted(everybody)
     assert [table for table in tables if table] == ["table inet quorate"]
+    return {each: {(to, port) for source, to, port in json.loads(answered) if source == each} for each in sources}
+
+
+def test_the_rules_admit_only_the_allowed_sources(cluster: Cluster, tmp_path: Path) -> None:
+    everybody = {("10.20.0.21", 5000), (NODE, 4711)}  # port 4711 isn't in the design, so it stays open
+    ports = {*everybody, (NODE, 5000), (NODE, 8404), (NODE, 25672)}
+    came_in = admitted(rules(cluster, LISTENERS), [OTHER, OUTSIDER, ROUTED], list(ports), tmp_path)
+    assert came_in == {OTHER: ports, OUTSIDER: {*everybody, (NODE, 8404)}, ROUTED: everybody}
+
+
+@pytest.mark.parametrize("is_listed", [True, False])
+def test_metadata_is_closed_to_clients_if_the_compute_nodes_are_known(is_listed: bool, tmp_path: Path) -> None:
+    text = "cluster: lab\nnodes: [ctl1, ctl2, ctl3]\n" + ("compute-nodes: [cmp1]\n" if is_listed else "")
+    text += "services: {database: , messaging: , identity: , image: , placement: , compute: , network: }\n"
+    cloud = load(text.encode(), "cloud.yaml")
+    metadata = [each for each in work_out(cloud).hosts["ctl1"].listeners if each.port == 8775]
+    hypervisor = "10.20.0.101"
+    came_in = admitted(rules(cloud, metadata), [hypervisor, OUTSIDER, ROUTED], [("10.20.0.21", 8775)], tmp_path)
+    assert [source for source in came_in if came_in[source]] == [hypervisor, *(() if is_listed else (OUTSIDER,))]
 
 
 # Runs as root in an empty network namespace, with servers and clients of several users.
