@@ -40,7 +40,7 @@ def test_a_process_that_is_killed_or_frozen(openstack: Site, tmp_path: Path, uni
     where = openstack.await_ready()["active"]["database"] if node == "active" else node
     openstack.on(where, "systemctl", "kill", f"--signal={signal}", "--kill-whom=all", f"{unit}.service")
     print(f"{unit} on {where}, {signal}: {_until_everything_works(openstack, tmp_path)}")
-    # Pacemaker doesn't manage memcached, so a frozen one stays. Its clients continue without it.
+    # Clients may have continued before the process is replaced.
     openstack.on(where, "systemctl", "kill", "--signal=CONT", "--kill-whom=all", f"{unit}.service", check=False)
     _settle(openstack)
 

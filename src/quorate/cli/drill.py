@@ -59,7 +59,7 @@ def drill(
         float, typer.Option("--patience", min=1, help="Seconds to wait until the cluster is ready again.")
     ] = REPAIR_LIMIT,
     everything: Annotated[
-        bool, typer.Option("--all", help="Run a drill for every fault that the site supports.")
+        bool, typer.Option("--all", help="Run every fault that the site supports, or FAULT on all its usual targets.")
     ] = False,
     chance: Annotated[
         bool, typer.Option("--random", help="Run random drills one after another until one fails.")
@@ -105,9 +105,11 @@ def drill(
     if listing:
         drill_table.show_faults(Console(), output)
         raise typer.Exit(0)
-    if fault in FAULTS and FAULTS[fault].total_loss:
+    if fault in FAULTS and FAULTS[fault].total_loss and not everything:
         on = on or ALL
-    if [bool(fault), everything, chance, replay is not None].count(True) != 1 or bool(fault) != bool(on):
+    if [bool(on), everything, chance, replay is not None].count(True) != 1 or (
+        bool(fault) != bool(on) and not everything
+    ):
         raise InputError(
             "name a FAULT and its target (`--on`), or one of `--all`, `--random` and `--replay`",
             todo="`quorate drill --list` prints the faults",
@@ -140,7 +142,7 @@ def drill(
         held = drill_sequences.run_random(site, options, output, seconds=seconds, seed=seed, keep_going=keep_going)
         kept = campaign.none_failed(held)
     elif everything:
-        held = run_all(site, options=options, output=output)
+        held = run_all(site, fault=fault, options=options, output=output)
         kept = campaign.all_kept(held)
     else:
         verdicts = run_drills(site, fault, on, count=count, options=options, output=output)
@@ -193,15 +195,19 @@ def run_drills(
     return verdicts
 
 
-def run_all(site: Site, *, options: Options = DEFAULTS, output: Format = Format.TEXT) -> Sequence[Attempt]:
-    """Runs a drill for every fault that the site supports, then prints a table of all. Raises QuorateError."""
+def run_all(
+    site: Site, *, fault: str = "", options: Options = DEFAULTS, output: Format = Format.TEXT
+) -> Sequence[Attempt]:
+    """Runs every fault that the site supports, or one, on its usual targets. Prints a table. Raises QuorateError."""
     quiet = output is Format.JSON
     console = Console(quiet=quiet)
 
     async def all_of_them() -> list[Attempt]:
         held: list[Attempt] = []
         async with drill_options.ordered(site, options) as first:
-            programme = campaign.programme(FAULTS.values(), first)
+            programme = campaign.programme([FAULTS[fault]] if fault else FAULTS.values(), first)
+            if fault and not programme:
+                raise InputError(f"{fault} has no usual target in this cluster", todo="name one with `--on`")
             async for each in campaign.run(first, programme, Silent() if quiet else progress()):
                 if each.verdict:
                     report.show(each.verdict, console)

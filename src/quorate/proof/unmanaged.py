@@ -5,7 +5,8 @@ from dataclasses import dataclass
 
 from quorate.cluster.model import Cluster, is_replicated
 from quorate.design.model import Design
-from quorate.services import chassis, console, hypervisor, initiator, ovn, volume_backups, watchdog
+from quorate.services import chassis, console, hypervisor, initiator, memcached, ovn, volume_backups, watchdog
+from quorate.services.parts import Unit
 from quorate.services.programs import INTERVAL_OF_SEVERAL
 from quorate.services.slow_nodes import stretched
 
@@ -14,6 +15,7 @@ NO_CHANGES = "the host's servers keep running, but can't be created or changed"
 NO_PORTS = "existing ports of the host keep working; changes wait"
 EFFECTS = {
     **{each.unit: "the other two servers continue; traffic isn't affected" for each in ovn.DATABASES},
+    memcached.UNIT: "services do without its cached values; requests are a little slower",
     ovn.NORTHD: "changes of networks wait until another one is active; traffic isn't affected",
     "ovsdb-server.service": NO_PORTS,
     "ovn-controller.service": f"{NO_PORTS}, and so does DHCP",
@@ -52,7 +54,13 @@ def predictions(cluster: Cluster, design: Design) -> Iterator[Unmanaged]:
         yield Unmanaged("the iSCSI path", "writes of servers wait, without an error", recovery, None)
     units = {unit.name: unit for host in design.all_hosts.values() for unit in host.units}
     for name, unit in units.items():
-        if unit.watched or unit.beside:
-            seconds = 2 * watchdog.INTERVAL if unit.watched else stretched(INTERVAL_OF_SEVERAL, cluster)
+        if seconds := restart_limit(unit, cluster):
             recovery = f"restarted when it ends, or is suspended for up to {seconds:g} s"
             yield Unmanaged(name.removesuffix(".service"), EFFECTS.get(name, OTHERS), recovery, seconds)
+
+
+def restart_limit(unit: Unit, cluster: Cluster) -> float | None:
+    """Seconds for which a program without a resource can be suspended until it is restarted; None for other units."""
+    if unit.watched:
+        return 2 * watchdog.INTERVAL
+    return stretched(INTERVAL_OF_SEVERAL, cluster) if unit.beside else None

@@ -1,7 +1,7 @@
 """Memcached: a cache for tokens on each node, without replication.
 
 The loss of a cache loses no data. Clients (oslo.cache) spread their keys over all caches and do without those that are
-down. So Pacemaker doesn't manage memcached: systemd starts it at boot, and again after it exits.
+down. So Pacemaker doesn't manage memcached: systemd starts it at boot, and again after it exits or hangs.
 
 Memcached has no accounts. Its clients load most values with `pickle`, so a forged value could run any code in them. The
 firewall therefore admits only `CLIENTS`.
@@ -27,7 +27,7 @@ def blueprint(cluster: Cluster, hosts: tuple[str, ...]) -> Part:
             host: (File(f"/etc/systemd/system/{UNIT}.d/quorate.conf", (_drop_in(host, cluster),), restarts=(UNIT,)),)
             for host in hosts
         },
-        units=dict.fromkeys(hosts, (Unit(UNIT, enabled=True),)),
+        units=dict.fromkeys(hosts, (Unit(UNIT, enabled=True, watched=True),)),
         listeners={host: tuple(_listeners(host, cluster)) for host in hosts},
     )
 

@@ -1,4 +1,4 @@
-"""A watchdog on each host with `watched` units: those of OVN, Open vSwitch and compute nodes (`quorate.node.watchdog`).
+"""A watchdog on each host with `watched` units, such as OVN, memcached and libvirt (`quorate.node.watchdog`).
 
 Pacemaker doesn't manage these units, so no monitor would notice a suspended process.
 """
@@ -24,7 +24,7 @@ def _files(units: Sequence[str]) -> tuple[File, ...]:
     folders = "".join(f" \\\n    /sys/fs/cgroup/system.slice/{unit}" for unit in units)
     text = f"""\
 [Unit]
-Description=Kills suspended processes of OVN, Open vSwitch and the hypervisor
+Description=Kills suspended processes of units that Pacemaker doesn't manage
 StartLimitIntervalSec=0
 
 [Service]

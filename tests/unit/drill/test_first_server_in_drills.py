@@ -16,12 +16,14 @@ from quorate.drill.faults.targets import Target
 from quorate.drill.judgement import addresses
 from quorate.drill.judgement.addresses import SERVER
 from quorate.drill.prediction.forecast import predict
-from quorate.drill.run import compute_nodes
+from quorate.drill.run import compute_nodes, programs
 from quorate.drill.run.preparation import parse_target
+from quorate.drill.sequences import campaign
 from quorate.drill.server.first import FirstServer
 from quorate.drill.spec import Drill
 from quorate.errors import InputError, Refused
 from quorate.hosts import Hosts
+from quorate.proof import unmanaged
 
 EXAMPLE = Path(__file__).parents[3] / "examples/cloud.yaml"
 CLOUD = load(EXAMPLE.read_bytes(), EXAMPLE.name)
@@ -95,3 +97,22 @@ def test_a_fault_that_takes_down_the_server_is_refused() -> None:
     lost = compute_nodes.lost(ordered, Target((), None, ()), predict(CLOUD, DESIGN, ("cmp2",), {}))
     with pytest.raises(Refused, match="would take down cmp2"):
         compute_nodes.require_first_server(ordered, lost)
+
+
+@pytest.mark.parametrize("fault", ["kill", "freeze"])
+def test_a_series_has_every_service_and_every_program_with_a_prediction(fault: str) -> None:
+    anything: Any = object()
+    ordered = replace(drill(FIRST, "compute"), tools=Tools(commands=anything, processes=anything))
+    order = [on for _, on in campaign.programme([FAULTS[fault]], ordered)]
+    assert {"active:network", "ctl1:haproxy.service", "ctl1:ovn-northd.service", "cmp2:ovs-vswitchd.service"} < {*order}
+    units = {parse_target(replace(ordered, fault=FAULTS[fault], on=on)).service for on in order}
+    predicted = [each.failure for each in unmanaged.predictions(CLOUD, DESIGN) if " " not in each.failure]
+    assert predicted
+    assert {f"{name}.service" for name in predicted} < units
+
+
+@pytest.mark.parametrize(("seconds", "is_late"), [(25.0, False), (41.0, True), (None, False)])
+def test_a_restart_is_compared_with_its_prediction(seconds: float | None, is_late: bool) -> None:
+    target = Target(("cmp2",), "libvirtd.service", ("libvirtd.service",))
+    found = programs.late(drill(FIRST), target, {"libvirtd.service": seconds})
+    assert found == ["libvirtd.service was restarted after 41 s, but the prediction is 20 s"] * is_late

@@ -129,6 +129,7 @@ def test_all_runs_a_fault_once_for_each_suitable_service(name: str, services: li
         """The part of a drill that the choice needs."""
 
         tools = Tools(commands=Commands(), processes=Commands(), certificates=Commands(), in_lab=True)
+        server = None
 
         def __init__(self, design: Design) -> None:
             self.design = design

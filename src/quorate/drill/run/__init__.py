@@ -10,5 +10,6 @@ judging       the verdict from all measurements
 diagnostics   journals, scheduler inputs and versions, collected after a failed drill
 saved         `drill.json` and the cluster file, with which a drill can be repeated
 compute_nodes faults that take down compute nodes
+programs      programs that systemd restarts without Pacemaker
 new_servers   servers that are requested during the fault
 """

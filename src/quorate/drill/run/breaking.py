@@ -16,12 +16,10 @@ from quorate.drill.faults import Fencing
 from quorate.drill.prediction.expectation import majority_remains
 from quorate.drill.prediction.forecast import Fate, Snapshot
 from quorate.drill.prediction.recovery import may_be_unnoticed
-from quorate.drill.run import compute_nodes, detection, guard, new_servers
+from quorate.drill.run import compute_nodes, detection, guard, new_servers, programs
 from quorate.drill.run.lasting import observe
 from quorate.drill.run.preparation import PreparedDrill
 from quorate.errors import QuorateError
-from quorate.hosts.facts import Request
-from quorate.hosts.inspection import inspect_host
 from quorate.hosts.waiting import until
 from quorate.live.settling import settle
 from quorate.progress import Progress
@@ -129,6 +127,11 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
             with progress.phase("Cluster ready again") as say:
                 if healed is None and not await until(lambda: _reacted(prepared, injected), REACTION_LIMIT, every=1):
                     problems.append(f"the cluster did not detect the fault within {REACTION_LIMIT:g} s")
+                if healed is None and fault.failed_operation and not target.resources:
+                    restarts = await programs.restarts(drill, target, injected)
+                    for name, after in restarts.items():
+                        say(f"{name} was restarted after {after:.1f} s" if after else f"{name} wasn't restarted")
+                    problems.extend(programs.late(drill, target, restarts))
                 problems.extend(await compute_nodes.await_return(drill, compute_nodes.lost(drill, target, forecast)))
                 settled = await settle(drill.hosts, drill.design, say, limit)
                 ready = time.time() if settled.ready else None
@@ -204,16 +207,9 @@ async def _reacted(prepared: PreparedDrill, injected: float) -> bool:
         state = await live.read(drill.hosts, drill.design)
         return any(not state.nodes[node].online for node in target.nodes)
     if not target.resources:
-        return not drill.fault.failed_operation or await _has_restarted(prepared, injected)
+        return (
+            not drill.fault.failed_operation or None not in (await programs.restarts(drill, target, injected)).values()
+        )
     if may_be_unnoticed(drill, target):
         return True
     return bool((await live.read(drill.hosts, drill.design)).failed_actions)
-
-
-async def _has_restarted(prepared: PreparedDrill, injected: float) -> bool:
-    """Whether the target's units run again, as far as systemd restarts them without a failure in Pacemaker."""
-    drill, target, node = prepared.drill, prepared.target, prepared.target.nodes[0]
-    names = frozenset(unit.name for unit in drill.design.all_hosts[node].units if unit.watched or unit.beside)
-    state = await inspect_host(drill.hosts, node, Request(units=names.intersection(target.units)))
-    since = time.time() - injected  # the node's clock may differ
-    return all(unit.active == "active" and state.time - unit.started < since for unit in state.units.values())

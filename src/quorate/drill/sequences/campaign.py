@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from quorate.drill import report
-from quorate.drill.faults import Fault, targets
+from quorate.drill.faults import Fault, processes, targets
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.report.model import Result
-from quorate.drill.run import compute_nodes, runner
+from quorate.drill.run import compute_nodes, programs, runner
 from quorate.drill.spec import Drill, DrillStopped, Interrupted, new_folder
 from quorate.errors import HostError, LabError, QuorateError, Refused
 from quorate.live.settling import settle
@@ -64,6 +64,9 @@ def programme(faults: Iterable[Fault], drill: Drill) -> list[tuple[Fault, str]]:
 
 
 def _usual(fault: Fault, drill: Drill) -> Iterator[str]:
+    if drill.server and fault in (processes.KILL, processes.FREEZE):
+        yield from programs.of_cloud(drill)
+        return
     for usual in fault.default_targets:
         for service in _services(fault, drill) if "*" in usual else ("",):
             yield usual.replace("*", service)

@@ -1,0 +1,54 @@
+"""Programs that systemd restarts without Pacemaker: as targets of a series, and their restart beside its prediction."""
+
+import time
+from collections.abc import Iterator
+
+from quorate.drill.faults.targets import Target
+from quorate.drill.spec import Drill
+from quorate.hosts.facts import Request
+from quorate.hosts.inspection import inspect_host
+from quorate.proof import unmanaged
+from quorate.services import front
+
+MARGIN = 20.0
+"""Seconds that a restart may be later than predicted: for the monitor itself, and for systemd's pause."""
+
+
+def of_cloud(drill: Drill) -> Iterator[str]:
+    """All targets with processes in a cloud with a server: its services, and each program with a prediction of its own.
+
+    A program is taken on the server's compute node if it runs there, and otherwise on its first controller.
+    """
+    assert drill.server
+    yield from (f"active:{name}" for name in drill.design.services)
+    found: dict[str, str] = {}
+    for host in (drill.server.host, *drill.design.hosts):
+        for unit in drill.design.all_hosts[host].units:
+            if unit.watched or unit.beside or unit.name == front.UNIT:
+                found.setdefault(unit.name, host)
+    yield from (f"{host}:{unit}" for unit, host in found.items())
+
+
+async def restarts(drill: Drill, target: Target, injected: float) -> dict[str, float | None]:
+    """By program of the target: seconds from the fault until its restart began; None if it doesn't run again yet."""
+    node = target.nodes[0]
+    state = await inspect_host(drill.hosts, node, Request(units=frozenset(_predicted(drill, target))))
+    fault = state.time - (time.time() - injected)  # the node's clock may differ
+    return {
+        name: unit.started - fault if unit.active == "active" and unit.started > fault else None
+        for name, unit in state.units.items()
+    }
+
+
+def late(drill: Drill, target: Target, seen: dict[str, float | None]) -> list[str]:
+    """A sentence for each restart that was later than `quorate check` predicts."""
+    return [
+        f"{name} was restarted after {seconds:.0f} s, but the prediction is {limit:g} s"
+        for name, limit in _predicted(drill, target).items()
+        if (seconds := seen.get(name)) and seconds > limit + MARGIN
+    ]
+
+
+def _predicted(drill: Drill, target: Target) -> dict[str, float]:
+    units = (unit for unit in drill.design.all_hosts[target.nodes[0]].units if unit.name in target.units)
+    return {unit.name: limit for unit in units if (limit := unmanaged.restart_limit(unit, drill.cluster))}
