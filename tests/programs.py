@@ -12,6 +12,7 @@ PACKAGES = {
     "/usr/lib/drbd/drbdadm-84": "drbd-utils",
     "/usr/lib/galera/libgalera_smm.so": "galera-4",
     "/usr/lib/python3/dist-packages/eventlet": "python3-eventlet",
+    "/usr/lib/python3/dist-packages/kombu": "python3-kombu",
     "/usr/lib/python3/dist-packages/oslo_db": "python3-oslo.db",
     "/usr/lib/python3/dist-packages/oslo_log": "python3-oslo.log",
     "/usr/lib/python3/dist-packages/oslo_service": "python3-oslo.service",

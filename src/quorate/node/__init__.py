@@ -21,6 +21,7 @@ fence_peer      DRBD's fence-peer handler: decides whether a node may write with
 find_peer       selects the broker whose cluster a new RabbitMQ broker joins
 galera_start    starts MariaDB in a Galera cluster, or begins the cluster with the newest data
 galera_state    tells HAProxy and the other nodes the state of this node's MariaDB
+broker_failover lets OpenStack's services leave a broker whose host is off
 database_plugin lets OpenStack's services wait for the database
 compute_api     Nova's APIs, loaded once for all their processes
 compute_workers Nova's conductor and scheduler, loaded once for both

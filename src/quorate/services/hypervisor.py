@@ -8,7 +8,18 @@ A compute node isn't a member of the cluster. So systemd runs its programs, and 
 
 from quorate import node
 from quorate.cluster.model import Cluster
-from quorate.services import chassis, compute, console, initiator, network, openstack, ovn, own_files
+from quorate.services import (
+    chassis,
+    compute,
+    console,
+    database_plugin,
+    initiator,
+    messaging,
+    network,
+    openstack,
+    ovn,
+    own_files,
+)
 from quorate.services.chassis import CONTROLLER, SWITCH
 from quorate.services.openstack import Service, Settings
 from quorate.services.own_settings import Default
@@ -57,6 +68,7 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         *console.qemu_files(LIBVIRT),
         *_nova(host, cluster),
         *initiator.files(host, cluster),
+        messaging.FAILOVER,
         File(PROGRAM, (node.source("compute_node"),), mode=0o755, restarts=(COMPUTE,)),
         File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),
@@ -127,6 +139,7 @@ RuntimeDirectory=nova
 RuntimeDirectoryPreserve=yes
 # The prefix of its reply queues.
 Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=nova-compute
+Environment=PYTHONPATH={database_plugin.FOLDER}
 # Nova's default is KVM.
 ExecStart=/bin/sh -c '[ -e /dev/kvm ] || export OS_LIBVIRT__VIRT_TYPE=qemu; \\
     exec {PROGRAM} --config-file {compute.CONFIG}'

@@ -30,13 +30,15 @@ listens on the loopback address only.
 from collections.abc import Mapping
 from ipaddress import IPv4Address
 
+from quorate import node
 from quorate.cluster.model import Cluster, Messaging
-from quorate.services import database, rabbitmq, rabbitmq_settings
+from quorate.services import database, database_plugin, rabbitmq, rabbitmq_settings
 from quorate.services.floating_address import floating_address
 from quorate.services.links import avoid_dead_link, network_of
 from quorate.services.only_on import only_on
 from quorate.services.parts import (
     Clone,
+    File,
     Listener,
     Operation,
     Order,
@@ -125,6 +127,9 @@ def transport(cluster: Cluster) -> tuple[str | Secret, ...]:
         url += [f"{',' if number else ''}{rabbitmq.USER}:", Secret(rabbitmq.SECRET), f"@{address}:{port}"]
     return (*url, f"/\n{TRANSPORT}")
 
+
+FAILOVER = File(f"{database_plugin.FOLDER}/sitecustomize.py", (node.source("broker_failover"),))
+"""For all clients of the brokers, with its folder in PYTHONPATH. They load it at their next start."""
 
 TRANSPORT = f"""
 [oslo_messaging_rabbit]

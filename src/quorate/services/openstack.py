@@ -156,6 +156,7 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
         File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini),), restarts=restarts),
         *agent_files("openstack-api"),
         *database_plugin.FILES,
+        *((messaging.FAILOVER,) if service.messaging else ()),
         *((File(HANG_TIMER, (node.source("hang_timer"),), mode=0o755),) if is_worker else ()),
         File(CA, (Secret("tls-ca"),)),
     )

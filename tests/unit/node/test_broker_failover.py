@@ -1,0 +1,31 @@
+"""Debian's Kombu, with a first broker that never answers, and a client that gives up as oslo.messaging does."""
+
+import select
+import socket
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from quorate.services import database_plugin, messaging
+
+CLIENT = """
+import contextlib, sys, kombu
+def give_up(error, interval): raise LookupError
+connection = kombu.Connection(";".join(f"amqp://127.0.0.1:{port}" for port in sys.argv[1:]), connect_timeout=0.2)
+for _ in range(3):
+    with contextlib.suppress(LookupError): connection.ensure_connection(give_up)
+"""
+
+
+@pytest.mark.needs("/usr/lib/python3/dist-packages/kombu")
+@pytest.mark.parametrize("is_installed", [True, False])
+def test_the_next_broker_is_tried(is_installed: bool, tmp_path: Path) -> None:
+    file = messaging.FAILOVER
+    if is_installed:
+        (tmp_path / Path(file.path).relative_to(database_plugin.FOLDER)).write_text("".join(map(str, file.content)))
+    with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
+        ports = [str(each.getsockname()[1]) for each in (first, second)]
+        subprocess.run(["/usr/bin/python3", "-c", CLIENT, *ports], env={"PYTHONPATH": str(tmp_path)}, check=True)
+        tried, _, _ = select.select([first, second], [], [], 0)
+        assert tried == ([first, second] if is_installed else [first])
