@@ -21,8 +21,8 @@ class Nova(CloudHandler):
 
     def _route(self, body):
         held = self.objects.by_kind
-        if self.path.startswith("/v2.1/servers") and self.command == "GET":
-            return 200, {"servers": list(held["server"].values())}
+        if self.path.startswith("/v2.1/servers") and "?" in self.path:  # without reasons, as for servers in cell 0
+            return 200, {"servers": [each | {"fault": {}} for each in held["server"].values()]}
         if self.path == "/v2.1/servers":
             name = json.loads(body)["server"]["name"]
             end = self.ends[int(name.rpartition("-")[2]) - 1]

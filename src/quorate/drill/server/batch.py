@@ -114,7 +114,9 @@ class Batch:
             before, found = self.summary(), {each["name"]: each for each in await self._servers("/detail")}
             for server in self.requested:
                 listed = found.get(server.name, {})
-                server.status, server.reason = listed.get("status", ""), listed.get("fault", {}).get("message", "")
+                server.status = listed.get("status", "")
+                if server.status == "ERROR" and not server.reason:
+                    server.reason = await self._reason(listed["id"])
             if self.summary() != before:
                 self._cloud.say(self.summary())
             # Nova saves the reason a moment after the state.
@@ -125,6 +127,11 @@ class Batch:
             if reason:
                 self._cloud.say(f"{count} of them: {reason}")
         return list(self._problems())
+
+    async def _reason(self, server: str) -> str:
+        """Why a server has the state ERROR. Nova's list lacks that for servers that got no compute node."""
+        shown = await self._cloud.ask("compute", "GET", f"/v2.1/servers/{server}", 200)
+        return str(shown["server"].get("fault", {}).get("message", ""))
 
     def _problems(self) -> Iterator[str]:
         yield from (f"the server {each.name} {each.problem}" for each in self.requested if each.problem)
