@@ -6,6 +6,7 @@ import shlex
 import subprocess
 from dataclasses import replace
 from datetime import UTC, datetime
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -50,7 +51,8 @@ def command(unit: str) -> str:
     return str(found)
 
 
-def test_compute_nodes_change_nothing_on_controllers() -> None:
+def test_compute_nodes_change_only_the_firewall_of_controllers(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(import_module("quorate.design.firewall"), "_allowed", lambda _listener, _cluster: ())
     with_them, without = work_out(cluster()), work_out(WITHOUT)
     assert list(with_them.compute_hosts) == ["cmp1", "cmp2"]
     assert replace(with_them, compute_hosts={}) == without
