@@ -429,6 +429,7 @@ def authtoken(service: str, account: str, cluster: Cluster) -> dict[str, str | T
         "service_token_roles_required": "true",
         # Also limits the wait for the answer. Identity needs a second of processor time to check a service's password,
         # and 5 s weren't enough on a busy lab node. Three attempts still take less time than the client waits.
-        "http_connect_timeout": "10",
+        # On slow nodes, each repeated attempt would only add to the load of Identity.
+        "http_connect_timeout": str(stretched(10, cluster)),
         "http_request_max_retries": "2",
     }
