@@ -63,6 +63,7 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         File(ID_FILE, (f"{chassis}\n",)),
         File(f"/etc/systemd/system/{SETTINGS}", (_settings(host, chassis, cluster),), restarts=(SETTINGS,)),
         File("/etc/systemd/system/ovn-controller.service.d/quorate.conf", (CONTROLLER_DROP_IN,)),
+        File("/etc/systemd/system/ovsdb-server.service.d/quorate.conf", (DATABASE_DROP_IN,)),
     )
 
 
@@ -156,4 +157,9 @@ StartLimitIntervalSec=0
 [Service]
 Restart=always
 RestartSec=1
+"""
+DATABASE_DROP_IN = """\
+# By default, systemd would restart the switch with its database, and so interrupt the servers' networks.
+[Service]
+RestartMode=direct
 """
