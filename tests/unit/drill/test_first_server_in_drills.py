@@ -23,6 +23,7 @@ from quorate.drill.server.first import FirstServer
 from quorate.drill.spec import Drill
 from quorate.errors import InputError, Refused
 from quorate.hosts import Hosts
+from quorate.hosts.facts import UnitState
 from quorate.proof import unmanaged
 
 EXAMPLE = Path(__file__).parents[3] / "examples/cloud.yaml"
@@ -116,3 +117,11 @@ def test_a_restart_is_compared_with_its_prediction(seconds: float | None, is_lat
     target = Target(("cmp2",), "libvirtd.service", ("libvirtd.service",))
     found = programs.late(drill(FIRST), target, {"libvirtd.service": seconds})
     assert found == ["libvirtd.service was restarted after 41 s, but the prediction is 20 s"] * is_late
+
+
+@pytest.mark.parametrize(
+    ("active", "started", "changed", "seconds"),
+    [("active", 105, 120, 5), ("active", 1, 108, 8), ("active", 1, 2, None), ("activating", 105, 105, None)],
+)
+def test_a_restart_counts_also_if_the_unit_was_never_inactive(active, started, changed, seconds) -> None:
+    assert programs.restarted_after(UnitState("loaded", "static", active, False, started, changed), 100) == seconds

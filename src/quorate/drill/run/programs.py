@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from quorate.drill.faults.targets import Target
 from quorate.drill.spec import Drill
-from quorate.hosts.facts import Request
+from quorate.hosts.facts import Request, UnitState
 from quorate.hosts.inspection import inspect_host
 from quorate.proof import unmanaged
 from quorate.services import front
@@ -34,10 +34,14 @@ async def restarts(drill: Drill, target: Target, injected: float) -> dict[str, f
     node = target.nodes[0]
     state = await inspect_host(drill.hosts, node, Request(units=frozenset(_predicted(drill, target))))
     fault = state.time - (time.time() - injected)  # the node's clock may differ
-    return {
-        name: unit.started - fault if unit.active == "active" and unit.started > fault else None
-        for name, unit in state.units.items()
-    }
+    return {name: restarted_after(unit, fault) for name, unit in state.units.items()}
+
+
+def restarted_after(unit: UnitState, fault: float) -> float | None:
+    """Seconds from the fault until the unit's restart; None if it doesn't run again yet."""
+    # With `RestartMode=direct` a unit is never inactive, so systemd only notes the end of its restart.
+    moment = unit.started if unit.started > fault else unit.changed
+    return moment - fault if unit.active == "active" and moment > fault else None
 
 
 def late(drill: Drill, target: Target, seen: dict[str, float | None]) -> list[str]:
