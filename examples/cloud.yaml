@@ -15,7 +15,7 @@ services:
     processes: 4 # half the default, for the 4 GB of a lab node
     provider_networks: # for routers and floating IPs; in the lab, this machine is 198.19.0.1 on the first one
       public: {nic: ext0, on: [cmp1, cmp2, ctl3]} # three gateways: the last of two wouldn't take over
-  block-storage: {store: drbd} # Cinder, with volumes on two nodes
+  block-storage: {store: drbd, size: 4GiB} # Cinder, with volumes on two nodes
   dashboard:
 objectives:
   default: {downtime: 60s}

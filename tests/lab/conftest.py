@@ -64,6 +64,15 @@ class Site:
             assert done.returncode == 0, f"{command} on {node}: {done.stdout}{done.stderr}"
         return done.stdout + done.stderr
 
+    def python(self, *words: object) -> list[str]:
+        """The command for Python in the lab's network."""
+        return [*map(str, (QUORATE, "lab", "run", "--file", self.file, "--", sys.executable, *words))]
+
+    def run(self, program: str, *words: str) -> str:
+        """Runs a program of this folder in the lab's network, and returns what it prints."""
+        command = self.python("-m", f"tests.lab.{program}", *words)
+        return subprocess.check_output(command, cwd=EXAMPLES.parent, text=True, timeout=2400)
+
     def await_ready(self, limit: float = 600, but: str | None = None) -> Any:
         """Waits until the cluster is ready, except for conditions that begin with `but`."""
         deadline = time.monotonic() + limit
@@ -137,14 +146,22 @@ def site(bare_site: Site) -> Site:
 
 
 @pytest.fixture(scope="session")
-def openstack(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """An OpenStack control plane, ready; $QUORATE_TEST_LAB names the file of one that is up already, and stays."""
-    if there := os.environ.get("QUORATE_TEST_LAB"):
-        yield Site(Path(there))
-        return
+def _openstack(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     for site in lab(tmp_path_factory.mktemp("openstack") / "lab.yaml", EXAMPLES / "lab.yaml"):
         site.quorate("apply")
         yield site
+
+
+@pytest.fixture
+def openstack(request: pytest.FixtureRequest) -> Site:
+    """An OpenStack control plane, ready; $QUORATE_TEST_LAB names the file of one that is up already, and stays."""
+    if there := os.environ.get("QUORATE_TEST_LAB"):
+        return Site(Path(there))
+    site: Site = request.getfixturevalue("_openstack")
+    if site not in _UP:  # a test with a lab of its own has removed it
+        _replace_other_labs(site)
+        site.quorate("apply")
+    return site
 
 
 def await_that(condition: Callable[[], bool], what: str, limit: float = 180) -> None:
@@ -168,15 +185,19 @@ OBJECTIVES = "objectives: {default: {downtime: 180s}}\n"
 _UP: list[Site] = []
 
 
+def _replace_other_labs(site: Site, *options: str) -> None:
+    while _UP:
+        _UP.pop().quorate("lab", "down")
+    _UP.append(site)
+    site.quorate("lab", "up", *options)
+
+
 def lab(file: Path, example: Path, *options: str) -> Iterator[Site]:
     """A lab for an example. Stops any other lab first."""
-    for other in _UP:
-        other.quorate("lab", "down")
     file.write_text(f"{example.read_text().partition('objectives:')[0]}{OBJECTIVES}")
     site = Site(file)
-    _UP.append(site)
     try:
-        site.quorate("lab", "up", *options)
+        _replace_other_labs(site, *options)
         yield site
     finally:
         site.quorate("lab", "down", status=None)

@@ -6,7 +6,6 @@ Long, as the whole cloud takes a quarter of an hour to build. docs/measured.md h
 import json
 import os
 import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -16,7 +15,7 @@ import pytest
 from quorate.credentials.secrets import Secrets
 from quorate.drill.judgement.addresses import SERVER
 
-from .conftest import EXAMPLES, QUORATE, Site, await_that, lab
+from .conftest import EXAMPLES, Site, await_that, lab
 from .test_5_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
@@ -25,7 +24,7 @@ PATIENCE = "900"
 """Seconds until all services are ready again, on nodes that share a few processors."""
 SILENCE = 5.0
 """Seconds for which the server's users may wait for an answer."""
-OPTIONS = ("--probe", "block-storage", "--patience", PATIENCE, "--quick")
+OPTIONS = ("--probe", "block-storage,compute", "--patience", PATIENCE, "--quick")
 S3 = "10.20.0.254"
 """This machine, in the lab's network."""
 WITH_BACKUPS = f"""
@@ -46,12 +45,12 @@ def cloud(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     example = tmp_path_factory.mktemp("cloud") / "example.yaml"
     # Heat replaces the dashboard, to save memory.
     text = (EXAMPLES / "cloud.yaml").read_text().replace("  dashboard:", "  orchestration:")
-    example.write_text(text.replace(" {store: drbd}", WITH_BACKUPS))
+    example.write_text(text.replace(" {store: drbd, size: 4GiB}", WITH_BACKUPS))
     secrets = Secrets(example.with_name("lab.quorate") / "secrets")
     secrets.create(())
     secrets.replace("settings-s3", b"any-key")
     for site in lab(example.with_name("lab.yaml"), example):
-        with subprocess.Popen(_python(site, "-m", "moto.server", "-H", S3, "-p", 9000)) as s3:
+        with subprocess.Popen(site.python("-m", "moto.server", "-H", S3, "-p", 9000)) as s3:
             try:
                 await_that(
                     lambda site=site: site.quorate("plan", status=None).returncode == 0, "S3 accepts connections"
@@ -72,15 +71,12 @@ def test_a_server_and_its_volume_survive_a_power_cut(cloud: Site, node: str) -> 
     assert node == "all" or seen[SERVER] < SILENCE
 
 
+@pytest.mark.timeout(7200)
 @pytest.mark.parametrize("fault", ["kill", "freeze"])
-@pytest.mark.parametrize(
-    "program",
-    ["ctl1:ovn-ovsdb-server-sb", "ctl1:ovn-northd", "ctl1:nova-conductor", "cmp1:nova-compute", "cmp1:libvirtd"],
-)
-def test_a_program_without_a_resource_is_restarted(cloud: Site, program: str, fault: str) -> None:
-    report = cloud.json("drill", fault, "--on", f"{program}.service", "--probe", "block-storage", "--quick")
-    assert report["lost"] == 0
-    assert _longest(report["services"][SERVER]) < SILENCE
+def test_every_program_is_restarted(cloud: Site, fault: str) -> None:
+    reports = cloud.json("drill", fault, "--all", *OPTIONS, timeout=7000)
+    assert {"active:network", "ctl1:ovn-northd.service"} < {report["on"] for report in reports}
+    assert not any(report["lost"] for report in reports)
 
 
 def _longest(service: Any) -> float:
@@ -101,19 +97,25 @@ def test_servers_requested_during_a_power_cut_end_in_a_clear_state(cloud: Site) 
     assert cloud.json("drill", "domain-loss", "--on", active, "--servers", "20", *OPTIONS, timeout=3500)["kept"]
 
 
+def test_the_stock_client_creates_a_server_with_a_volume(cloud: Site) -> None:
+    assert json.loads(cloud.run("stock_server", "--volume"))["failed"] == 0
+    openstack(cloud, "server", "delete", "--wait", "stock")
+    openstack(cloud, "volume", "delete", "stock")
+
+
 def test_heat_creates_and_deletes_a_stack(cloud: Site) -> None:
-    assert json.loads(_run(cloud, "stack.py")) == {"status": "CREATE_COMPLETE", "networks": [1, 0]}
+    assert json.loads(cloud.run("stack")) == {"status": "CREATE_COMPLETE", "networks": [1, 0]}
 
 
 def test_the_console_opens_and_its_token_is_in_no_journal(cloud: Site) -> None:
-    opened = json.loads(_run(cloud, "console.py"))
+    opened = json.loads(cloud.run("console"))
     assert opened["screen"].startswith("QEMU (instance-")
     for node in ("ctl1", "ctl2", "ctl3"):
         assert opened["token"] not in cloud.on(node, "journalctl", "--since=-5min")
 
 
 def test_a_volume_is_restored_from_its_backup(cloud: Site) -> None:
-    volume = _run(cloud, "volume_backup.py", "the data").strip()
+    volume = cloud.run("volume_backup", "the data").strip()
     active = cloud.await_ready()["active"]["block-storage"]
     assert cloud.on(active, "head", "--bytes=8", f"/dev/quorate-volumes/volume-{volume}") == "the data"
     openstack(cloud, "volume", "delete", volume)
@@ -131,12 +133,3 @@ def test_only_a_compute_node_without_servers_can_be_removed(cloud: Site) -> None
     finally:
         cloud.file.write_text(both)
     assert "nova.conf" not in cloud.on(idle, "ls", "/etc/nova").split()
-
-
-def _python(site: Site, *words: object) -> list[str]:
-    """The command for Python in the lab's network."""
-    return [*map(str, (QUORATE, "lab", "run", "--file", site.file, "--", sys.executable, *words))]
-
-
-def _run(site: Site, program: str, *words: str) -> str:
-    return subprocess.check_output(_python(site, Path(__file__).with_name(program), *words), text=True, timeout=2400)

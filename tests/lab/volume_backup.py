@@ -18,7 +18,8 @@ if __name__ == "__main__":
         cinder.create_volume(name="backup", size=1, image_id=image.id), interval=5, wait=600
     )
     backup = cinder.wait_for_status(cinder.create_backup(volume_id=volume.id), interval=5, wait=900)
+    cinder.delete_volume(volume)
+    cinder.wait_for_delete(volume, interval=5, wait=600)
     restored = cinder.create_volume(name="restored", size=1, backup_id=backup.id)
     cinder.wait_for_status(restored, failures=["error", "error_restoring"], interval=5, wait=900)
-    cinder.delete_volume(volume)
     print(restored.id)
