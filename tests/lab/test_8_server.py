@@ -25,7 +25,7 @@ services:
 """Each API on two nodes only, as their starts take most of the time."""
 
 
-@pytest.mark.long  # ten minutes, and CI has no room for them
+@pytest.mark.long  # it doesn't fit into the time of CI
 def test_a_new_server_answers_at_its_floating_ip(tmp_path_factory: pytest.TempPathFactory) -> None:
     example = tmp_path_factory.mktemp("server") / "example.yaml"
     example.write_text(CLOUD)
