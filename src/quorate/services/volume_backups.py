@@ -21,12 +21,13 @@ PROGRAM = Program(
     beside="volume",
 )
 DRIVERS = {
-    "nfs": "nfs.NFSBackupDriver",
-    "rbd": "ceph.CephBackupDriver",
-    "s3": "s3.S3BackupDriver",
-    "swift": "swift.SwiftBackupDriver",
+    "nfs": ("nfs.NFSBackupDriver", "backup_file_size"),
+    "rbd": ("ceph.CephBackupDriver", "backup_ceph_chunk_size"),
+    "s3": ("s3.S3BackupDriver", "backup_s3_object_size"),
+    "swift": ("swift.SwiftBackupDriver", "backup_swift_object_size"),
 }
-"""By kind of store."""
+"""By kind of store: the driver, and its option for the size of a part."""
+PART = 16 << 20
 
 
 def clients(store: Store, on: tuple[str, ...]) -> Part:
@@ -39,15 +40,16 @@ def clients(store: Store, on: tuple[str, ...]) -> Part:
 
 def settings(store: Store) -> dict[str, str]:
     """Its options in `[DEFAULT]`."""
+    driver, part_size = DRIVERS[store.kind]
     own = external_stores.driver_options(store)
     if store.kind == "nfs":
         own["backup_share"] = external_stores.export(store)
         own["backup_mount_options"] = external_stores.mount_options(store)
     return {
-        # Each operation has a few parts of a volume in memory. Cinder's defaults, 15 operations and 2 GB for a part on
-        # NFS, could take the memory of the database.
+        # A restore needs five times the size of a part in memory. Cinder's defaults, 15 operations and parts of 50 MB
+        # to 2 GB, could take the memory of the database.
         "backup_max_operations": Default("4"),
-        "backup_file_size": Default(str(50 << 20)),
+        part_size: Default(str(PART)),
         **own,
-        "backup_driver": f"cinder.backup.drivers.{DRIVERS[store.kind]}",
+        "backup_driver": f"cinder.backup.drivers.{driver}",
     }

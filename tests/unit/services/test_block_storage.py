@@ -143,6 +143,20 @@ def test_the_backup_service_moves_with_the_volume_service(replicated: Part) -> N
 
 
 @pytest.mark.parametrize(
+    ("backup", "option"),
+    [
+        ("{nfs: {export: 'a:/backups'}}", "backup_file_size"),
+        ("{rbd: {}}", "backup_ceph_chunk_size"),
+        ("{s3: {}}", "backup_s3_object_size"),
+        ("{swift: {}}", "backup_swift_object_size"),
+    ],
+)
+def test_backups_have_small_parts_on_every_store(backup: str, option: str) -> None:
+    built = part("block-storage", cluster(f"{{store: drbd, backup: {backup}}}"))
+    assert f"{option} = {16 << 20}\n" in configuration(built)
+
+
+@pytest.mark.parametrize(
     ("backup", "what"),
     [("drbd", "must be one store"), ("{nfs: {}}", "`export`"), ("{s3: {backup_s3_store_secret_key: a}}", "DEFAULT")],
 )
