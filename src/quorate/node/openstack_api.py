@@ -13,7 +13,8 @@ At depth 10 (`OCF_CHECK_LEVEL=10`) the monitor also checks the dependencies and 
 answer. It doesn't fail then, because a restart of the service doesn't repair its database.
 
 Services that only process messages have no URL. For them the monitor checks that the unit is active and its main
-process isn't suspended.
+process isn't suspended. Without its dependencies such a service can't finish its work, so a stop kills it. Otherwise
+cinder-volume would delay the failover of all volumes by over a minute when its node loses a link.
 
 `workers` are units without a resource of their own. systemd runs them beside the service and starts each again when it
 ends. It doesn't notice a suspended process, so the monitor kills such a unit. That is no failure of the service.
@@ -51,6 +52,8 @@ MONITOR_TIMEOUT = 60
 """Seconds. A monitor with a longer timeout waits longer for the answer."""
 FIRST_ANSWER = 180
 """Seconds after its start in which a late answer is no failure: all processes prepare themselves at once."""
+CUT_OFF = 4
+"""Seconds without an answer of a dependency, after which a service without HTTP gets no graceful stop."""
 STOPPED = "its main process is suspended"
 
 
@@ -91,6 +94,11 @@ def stop() -> int:
             ask(SOON)
         elif main_process_is_stopped():
             why = STOPPED
+        elif not ocf.is_empty(UNIT.value) and (lost := lost_dependencies()):
+            ocf.warn(f"{' '.join(lost)} doesn't answer, so {UNIT.value} can't finish its work: killing it")
+            ocf.systemctl("--no-block", "stop", UNIT.value)  # otherwise systemd would start its workers again
+            for unit in (UNIT.value, *WORKERS.value.split()):
+                ocf.systemctl("kill", "--signal=SIGKILL", unit)
     except Silent as silent:
         why = silent.why
     result = ocf.stop_unit(UNIT.value, why)
@@ -244,6 +252,14 @@ def silent_dependencies() -> list[str]:
             greeting = b""
         if not greeting:
             silent.append(f"{address}:{port}")
+    return silent
+
+
+def lost_dependencies() -> list[str]:
+    """The dependencies that stay silent for `CUT_OFF` seconds."""
+    deadline = time.monotonic() + CUT_OFF
+    while (silent := silent_dependencies()) and time.monotonic() < deadline:
+        time.sleep(0.2)
     return silent
 
 

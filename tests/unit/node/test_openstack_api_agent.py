@@ -223,6 +223,26 @@ def test_without_http_the_unit_must_be_active_and_its_process_not_suspended(agen
     assert process(unit) is None
 
 
+@pytest.mark.parametrize("is_cut_off", [False, True])
+def test_without_http_and_its_database_a_service_is_killed_with_its_workers(
+    agent: Agent, unit: Path, database: tuple[str, threading.Event], is_cut_off: bool
+) -> None:
+    """A graceful stop would wait for its limit, and servers for their volumes."""
+    stands_on, hangs = database
+    running(agent, unit)
+    for name in ("keystone.service", "cinder-backup.service"):
+        (unit / "control-groups" / name).mkdir(parents=True)
+    if is_cut_off:
+        hangs.set()
+    stopped = agent(
+        "stop", OCF_RESKEY_url="", OCF_RESKEY_stands_on=stands_on, OCF_RESKEY_workers="cinder-backup.service"
+    )
+    assert stopped.returncode == SUCCESS
+    killed = [line.split()[-1] for line in (unit / "calls").read_text().splitlines() if line.startswith("kill")]
+    assert killed == (["keystone.service", "cinder-backup.service"] if is_cut_off else [])
+    assert (stands_on in stopped.stderr) is is_cut_off
+
+
 def test_a_monitor_needs_little_processor_time(agent: Agent, unit: Path) -> None:
     running(agent, unit)
 
