@@ -11,8 +11,9 @@ services:
   image:
   placement:
   compute: # Nova
-  network: # Neutron with OVN
     processes: 4 # half the default, for the 4 GB of a lab node
+  network: # Neutron with OVN
+    processes: 4
     provider_networks: # for routers and floating IPs; in the lab, this machine is 198.19.0.1 on the first one
       public: {nic: ext0, on: [cmp1, cmp2, ctl3]} # three gateways: the last of two wouldn't take over
   block-storage: {store: drbd, size: 4GiB} # Cinder, with volumes on two nodes

@@ -13,6 +13,7 @@ from quorate.cluster.facility import Need, Waiver
 from quorate.cluster.facility_defaults import work_out_facility
 from quorate.cluster.findings import Path
 from quorate.cluster.model import (
+    SINGLE_THREADED_PROCESSES,
     Api,
     Backup,
     BlockStorage,
@@ -27,6 +28,7 @@ from quorate.cluster.model import (
     Node,
     Objective,
     Services,
+    SingleThreadedApi,
     Store,
     Use,
 )
@@ -38,6 +40,7 @@ from quorate.cluster.schema import (
     WrittenBlockStorage,
     WrittenBmc,
     WrittenCluster,
+    WrittenCompute,
     WrittenDatabase,
     WrittenHost,
     WrittenImage,
@@ -389,8 +392,12 @@ def _api(
         size = worked.choose((*path, "size"), written.size, FIRST_VOLUMES, "enough for a first volume of 1 GiB")
         vip = _vip(worked, path, written.vip, VOLUMES_VIP, networks)
         return BlockStorage(**dict(api), store=store, size=size, vip=vip, backup=written.backup)
-    if isinstance(written, WrittenNetworkService):
-        return work_out_network(worked, written, api, hypervisors)
+    if isinstance(written, WrittenCompute | WrittenNetworkService):
+        why = "six requests at a time on each node"
+        processes = worked.choose((*path, "processes"), written.processes, SINGLE_THREADED_PROCESSES, why)
+        api = SingleThreadedApi(**dict(api), processes=processes)
+        if isinstance(written, WrittenNetworkService):
+            return work_out_network(worked, written, api, hypervisors)
     return api
 
 

@@ -209,14 +209,19 @@ class ProviderNetwork(Model):
         return self.nics.get(host, self.nic)
 
 
-class NetworkService(Api):
+class SingleThreadedApi(Api):
+    """Nova or Neutron. Each process of their APIs handles one request at a time."""
+
+    processes: int = SINGLE_THREADED_PROCESSES
+    """The processes of its API on each node."""
+
+
+class NetworkService(SingleThreadedApi):
     """Neutron."""
 
     provider_networks: dict[str, ProviderNetwork] = {}
     gateways: tuple[str, ...] = ()
     """The hosts through which routers reach provider networks."""
-    processes: int = SINGLE_THREADED_PROCESSES
-    """The processes of its API on each node."""
 
 
 class BlockStorage(Api):
@@ -242,7 +247,7 @@ class Services(Model):
     identity: Api | None = None
     image: Image | None = None
     placement: Api | None = None
-    compute: Api | None = None
+    compute: SingleThreadedApi | None = None
     network: NetworkService | None = None
     block_storage: BlockStorage | None = Field(default=None, alias="block-storage")
     orchestration: Api | None = None

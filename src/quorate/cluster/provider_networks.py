@@ -5,7 +5,7 @@ are more of them. On a controller, the traffic of servers would compete with Cor
 whenever Pacemaker fences the node. A cluster file without compute nodes has no other hosts than controllers.
 """
 
-from quorate.cluster.model import SINGLE_THREADED_PROCESSES, Api, NetworkService, ProviderNetwork
+from quorate.cluster.model import NetworkService, ProviderNetwork, SingleThreadedApi
 from quorate.cluster.schema import WrittenNetworkService, WrittenProviderNetwork
 from quorate.cluster.worked import Worked
 
@@ -15,7 +15,7 @@ GATEWAYS = ("services", "network", "gateways")
 
 
 def work_out_network(
-    worked: Worked, written: WrittenNetworkService, service: Api, compute_nodes: tuple[str, ...]
+    worked: Worked, written: WrittenNetworkService, service: SingleThreadedApi, compute_nodes: tuple[str, ...]
 ) -> NetworkService:
     """The complete Network service. `service` has the values that all API services have."""
     hosts, why = compute_nodes, "every compute node"
@@ -28,9 +28,7 @@ def work_out_network(
     gateways = written.gateways or connected
     if gateways:
         gateways = worked.choose(GATEWAYS, written.gateways, connected, "every host with a provider network")
-    path, why = ("services", "network", "processes"), "six requests at a time on each node"
-    processes = worked.choose(path, written.processes, SINGLE_THREADED_PROCESSES, why)
-    return NetworkService(**dict(service), provider_networks=networks, gateways=gateways, processes=processes)
+    return NetworkService(**dict(service), provider_networks=networks, gateways=gateways)
 
 
 def _provider_network(

@@ -176,6 +176,7 @@ class WrittenCompute(WrittenApi):
     """Compute's control plane."""
 
     engine: Annotated[str | None, BeforeValidator(word("nova"))] = None
+    processes: Processes = None
 
 
 class WrittenProviderNetwork(Written):

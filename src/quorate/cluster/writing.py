@@ -25,6 +25,7 @@ from quorate.cluster.model import (
     Node,
     Objective,
     ProviderNetwork,
+    SingleThreadedApi,
     Use,
 )
 from quorate.cluster.schema_facility import SECTIONS
@@ -164,7 +165,7 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
         spelled |= {"backup": {key: value for key, value in written.items() if value}}
     if isinstance(service, BlockStorage) and service.backup:
         spelled |= {"backup": {service.backup.kind: service.backup.options}}
-    if isinstance(service, NetworkService):
+    if isinstance(service, SingleThreadedApi):
         spelled |= {"processes": service.processes}
     if isinstance(service, NetworkService) and service.provider_networks:
         networks = {name: _provider_network(network) for name, network in service.provider_networks.items()}

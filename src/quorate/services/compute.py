@@ -8,7 +8,7 @@ scheduled, cell 1 all others. The URLs are templates, which Nova fills in from i
 from dataclasses import replace
 
 from quorate import node
-from quorate.cluster.model import Api, Cluster
+from quorate.cluster.model import Cluster, SingleThreadedApi
 from quorate.services import console, openstack, rabbitmq
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
@@ -26,7 +26,7 @@ NO_BROKERS = "none:///"
 """The broker URL that `map_cell0` sets for cell 0, which has no brokers."""
 
 
-def blueprint(compute: Api, cluster: Cluster) -> Part:
+def blueprint(compute: SingleThreadedApi, cluster: Cluster) -> Part:
     """Nova's API, metadata API, conductor, scheduler and console proxy on the nodes of `on`."""
     first, second = cells(cluster)
     # Without `--local_cell`, `db sync` migrates cell 0, which it finds in the list of cells.
@@ -36,7 +36,7 @@ def blueprint(compute: Api, cluster: Cluster) -> Part:
     cell1 = openstack.schema(NAME, "nova", compute.on, (*sync, "--local_cell"), "nova", main)
     # Both list their versions at `/` without a login.
     apis = (
-        _api("api", "nova-api.service", "osapi_compute", PORT),
+        replace(_api("api", "nova-api.service", "osapi_compute", PORT), processes=compute.processes),
         replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT), is_public=False),
     )
     workers = Program(

@@ -114,6 +114,17 @@ def test_the_front_reserves_threads_for_monitors(whole: Cluster, name: str) -> N
         assert backend.max_requests == at_least * int(threads) - 2
 
 
+@pytest.mark.parametrize("name", ["compute", "network"])
+def test_a_site_sets_the_processes_of_an_api_with_single_threads(name: str) -> None:
+    services = "database: , messaging: , identity: , image: , placement: , compute: , network: "
+    services = services.replace(f"{name}: ", f"{name}: {{processes: 5}}")
+    site = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {{{services}}}\n".encode(), "lab.yaml")
+    built = part(name, site)
+    (ini,) = (text(file) for file in built.files["ctl1"] if file.path.endswith(f"/{name}-api.ini"))
+    assert "\nprocesses = 5\n" in ini
+    assert built.backends[0].max_requests == 3
+
+
 @pytest.mark.parametrize("name", ALL)
 def test_its_servers_have_the_certificate_that_haproxy_expects(whole: Cluster, name: str) -> None:
     built = part(name, whole)
