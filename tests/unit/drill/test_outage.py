@@ -90,6 +90,14 @@ def test_steady_needs_every_write_acknowledged_and_enough_of_them() -> None:
     assert not steady([*(write(end) for end in ends), write(now, Outcome.UNKNOWN)], now, 2.5, 200)
 
 
+def test_operations_from_before_a_fault_say_nothing_about_the_time_after_it() -> None:
+    """Those that hang since then have no outcome yet."""
+    late = [write(10.5, due=9.0), write(10.5, due=10.02)]
+    assert steady(late, 13.1, 3, 1)
+    assert not steady(late, 13.1, 3, 1, since=10.0)
+    assert steady([*late, write(11.5)], 13.1, 3, 1, since=10.0)
+
+
 def test_summary_of_a_record() -> None:
     record = Record(200, tuple(write(end) for end in (0.9, 1.0, 5.0, 5.1)), complete=True)
     clients = summarize(record, 1.05)

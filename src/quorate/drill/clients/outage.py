@@ -129,10 +129,13 @@ def latency(writes: Sequence[Write], start: float, end: float) -> Latency | None
     return Latency(len(seconds), _percentile(seconds, 50), _percentile(seconds, 99))
 
 
-def steady(writes: Sequence[Write], now: float, seconds: float, rate: float) -> bool:
-    """Whether every operation of the last `seconds` was served, and nearly all due ones have ended."""
+def steady(writes: Sequence[Write], now: float, seconds: float, rate: float, since: float = -math.inf) -> bool:
+    """Whether every operation of the last `seconds` was served, and nearly all due ones have ended.
+
+    Operations from before `since` can't make up for later ones that hang.
+    """
     recent = [write for write in writes if write.ended > now - seconds]
-    enough = len(recent) >= max(1, math.floor(0.9 * rate * seconds))
+    enough = sum(write.due >= since for write in recent) >= max(1, math.floor(0.9 * rate * seconds))
     return enough and all(write.served for write in recent)
 
 

@@ -46,7 +46,7 @@ class Probing:
                 )
             now = time.time()
             self._recent = [w for w in (*self._recent, *self._reader.more()) if w.ended > now - seconds - 1]
-            if now > since + seconds and outage.steady(self._recent, now, seconds, self._config.rate):
+            if now > since + seconds and outage.steady(self._recent, now, seconds, self._config.rate, since):
                 return True
             if time.monotonic() > deadline:
                 return False
