@@ -7,6 +7,7 @@ from quorate.services.links import LINK_SCORE, avoid_dead_link
 from quorate.services.parts import MIGRATION_THRESHOLD, AttributeRule, Constraint
 from quorate.services.programs import INTERVAL
 from quorate.services.replicated_filesystem import PROMOTED, clone_id
+from quorate.services.slow_nodes import interval
 
 NO_PROGRAM_SCORE = -LINK_SCORE
 """The score of the volume's primary on a node where the service can't run: that of a dead link, for the same reasons
@@ -21,18 +22,18 @@ def placement(volume: str, network: Network, program: str, cluster: Cluster) -> 
     """
     return (
         *avoid_dead_link(clone_id(volume), network, cluster, role=PROMOTED),
-        *_avoid_failed(volume, program),
+        *_avoid_failed(volume, program, cluster),
     )
 
 
-def _avoid_failed(volume: str, program: str) -> Iterator[Constraint]:
+def _avoid_failed(volume: str, program: str, cluster: Cluster) -> Iterator[Constraint]:
     """Moves the volume's primary off a node where the program can't start, or has failed too often.
 
     Pacemaker counts failures in node attributes, by operation and interval in ms. It doesn't retry a failed start.
     """
     given_up = {
         "starts": ("start_0", "eq", "INFINITY"),
-        "stays": (f"monitor_{INTERVAL}000", "gte", str(MIGRATION_THRESHOLD)),
+        "stays": (f"monitor_{interval(INTERVAL, cluster)}000", "gte", str(MIGRATION_THRESHOLD)),
     }
     for what, (operation, comparison, value) in given_up.items():
         id_ = f"{clone_id(volume)}-where-{program.rpartition('-')[2]}-{what}"

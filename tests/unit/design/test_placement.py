@@ -185,6 +185,21 @@ def test_images_move_after_too_many_failures_of_glance(started: Path, tmp_path: 
     assert f"image-filesystem start on {other}" in actions
 
 
+@pytest.mark.parametrize("token", ["1s", "5s"])
+def test_rules_count_the_failures_of_monitors_that_exist(token: str) -> None:
+    """Slow nodes have other intervals."""
+    site = FILE.decode().replace("image: ", "image: , block-storage: {store: drbd}") + f"token: {token}"
+    design = work_out(load(site.encode(), "lab.yaml"))
+    monitors = {
+        f"fail-count-{each.primitive.id}#monitor_{operation.interval}000"
+        for each in design.resources
+        for operation in each.primitive.operations
+    }
+    counted = {each.attribute for each in design.constraints if "#monitor" in getattr(each, "attribute", "")}
+    assert len(counted) == 2
+    assert counted <= monitors
+
+
 def test_nothing_is_promoted_without_a_score_from_drbd(tmp_path: Path) -> None:
     """Not even because of a colocation."""
     actions = settle(before_the_start(FILE), tmp_path)
