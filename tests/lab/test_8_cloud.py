@@ -14,8 +14,10 @@ import pytest
 
 from quorate.credentials.secrets import Secrets
 from quorate.drill.judgement.addresses import SERVER
+from quorate.drill.probes.block_storage import BLOCKS
+from quorate.drill.server.first import HOST
 
-from .conftest import EXAMPLES, Site, await_that, lab
+from .conftest import EXAMPLES, QUORATE, Site, await_that, lab
 from .test_5_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
@@ -34,6 +36,16 @@ WITH_BACKUPS = f"""
     settings:
       cinder.conf:
         DEFAULT: {{backup_s3_store_access_key: {{secret: s3}}, backup_s3_store_secret_key: {{secret: s3}}}}"""
+
+METADATA = """
+import http.client, socket, sys
+agent = http.client.HTTPConnection("agent")
+agent.sock = socket.socket(socket.AF_UNIX)
+agent.sock.connect("/var/lib/neutron/metadata_proxy")
+headers = {"X-OVN-Network-ID": sys.argv[1], "X-Forwarded-For": sys.argv[2]}
+agent.request("GET", "/openstack/latest/meta_data.json", headers=headers)
+print(agent.getresponse().read().decode())
+"""
 
 
 @pytest.fixture(scope="module")
@@ -112,6 +124,38 @@ def test_the_console_opens_and_its_token_is_in_no_journal(cloud: Site) -> None:
     assert opened["screen"].startswith("QEMU (instance-")
     for node in ("ctl1", "ctl2", "ctl3"):
         assert opened["token"] not in cloud.on(node, "journalctl", "--since=-5min")
+
+
+def test_the_metadata_agent_gets_a_server_s_data_from_nova(cloud: Site) -> None:
+    """The request is that of the agent's proxy. The lab's guests read their config drive instead."""
+    server = json.loads(openstack(cloud, "server", "show", "-f", "json", "first"))
+    network = openstack(cloud, "network", "show", "-f", "value", "-c", "id", "first")
+    answer = cloud.on(server[HOST], "python3", "-c", METADATA, network, server["addresses"]["first"][0])
+    assert json.loads(answer)["uuid"] == server["id"]
+
+
+def test_a_server_starts_again_with_its_node(cloud: Site) -> None:
+    server = json.loads(openstack(cloud, "server", "show", "-f", "json", "first"))
+    address = server["addresses"]["first"][-1]
+    before = _written(cloud, address)
+    assert before
+    cloud.quorate("lab", "power", "reset", server[HOST])
+    await_that(lambda: _written(cloud, address) > before, "the server writes again", 900)
+    blocks = _get(cloud, f"{address}{BLOCKS}").split()
+    assert str(before) in blocks
+    cloud.await_ready()
+
+
+def _written(cloud: Site, address: str) -> int:
+    """The number of a server's last block; 0 without an answer."""
+    return int(json.loads(_get(cloud, address) or "{}").get("written", 0))
+
+
+def _get(cloud: Site, place: str) -> str:
+    """A server's answer; empty without one."""
+    curl = ("curl", "--silent", "--noproxy", "*", "--max-time", "30", f"http://{place}")
+    command = [QUORATE, "lab", "run", "--file", cloud.file, "--", *curl]
+    return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 
 def test_a_volume_is_restored_from_its_backup(cloud: Site) -> None:
