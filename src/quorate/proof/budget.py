@@ -2,7 +2,8 @@
 
 lost node:     detection + fencing + starts, in order + load balancer
 dead process:  monitor interval + stop + start
-lost link:     monitor interval of the link + dampening + stops + starts on another node
+lost link:     monitor interval of the link + dampening + stops + starts on another node, after those of
+               services that move first
 hanging disk:  limit for a disk without progress + monitor interval + fencing + starts, in order
 
 Detection times come from corosync.conf. Start times aren't in any configuration, so they are medians of the drills in
@@ -72,6 +73,10 @@ class Budget:
     """`node`, `process`, `link` or `disk` (a disk that hangs)."""
     parts: tuple[Part, ...]
     objective: float | None
+    move: tuple[Part, ...] = ()
+    """The last of the parts, if the service leaves a running node: its stops and starts."""
+    moves_after: frozenset[str] = frozenset()
+    """Resources that must have started before this move begins, if they move, too."""
 
     @property
     def expected(self) -> float:
@@ -115,7 +120,8 @@ def budgets(evidence: Evidence, service: Service, objective: float | None) -> tu
     if process := balanced or tuple(_process(pacemaker, service)):
         found.append(Budget(service.name, "process", process, objective))
     if starting and (link := tuple(_link(pacemaker, service))):
-        found.append(Budget(service.name, "link", (*link, *starting), objective))
+        move = (*_stopping(pacemaker, service), *starting)
+        found.append(Budget(service.name, "link", (*link, *move), objective, move, _moves_after(pacemaker, service)))
     if starting and (disk := tuple(_disk(pacemaker, service))):
         found.append(Budget(service.name, "disk", (*disk, *_fencing(pacemaker, evidence), *starting), objective))
     return tuple(found)
@@ -123,7 +129,8 @@ def budgets(evidence: Evidence, service: Service, objective: float | None) -> tu
 
 def with_dependencies(own: Iterable[Budget], services: Iterable[Service]) -> tuple[Budget, ...]:
     """The budgets of several services. A service is down at least as long as those on which it depends."""
-    own = tuple(own)
+    own, services = tuple(own), tuple(services)
+    own = tuple(_in_turn(each, own, services) for each in own)
     known = {(each.service, each.failure): each for each in own if each.failure != "process"}
     depends_on = {service.name: service.depends_on for service in services}
     found = []
@@ -136,6 +143,28 @@ def with_dependencies(own: Iterable[Budget], services: Iterable[Service]) -> tup
             each = dataclasses.replace(each, parts=(part,))
         found.append(each)
     return tuple(found)
+
+
+def _in_turn(budget: Budget, all_budgets: Iterable[Budget], services: Iterable[Service]) -> Budget:
+    """The budget of a service that leaves a node only after another one has."""
+    first = {service.name for service in services if budget.moves_after.intersection(service.primitives)}
+    before = [each for each in all_budgets if each.failure == budget.failure and each.service in first]
+    if not before:
+        return budget
+    last = max(before, key=lambda each: each.expected)
+    what = f"recovery of {last.service}, which moves first"
+    part = Part(what, last.expected, f"the time budget of {last.service}", last.worst)
+    return dataclasses.replace(budget, parts=(part, *budget.move))
+
+
+def _moves_after(pacemaker: Pacemaker, service: Service) -> frozenset[str]:
+    """The resources of other services that start before those of this service stop."""
+    own = {pacemaker.top(id_) for id_ in _waited_for(pacemaker, service)}
+    return frozenset(
+        each.first
+        for each in pacemaker.orders
+        if (each.first_action, each.then_action) == ("start", "stop") and each.then in own
+    ).difference(service.primitives)
 
 
 def _detection(evidence: Evidence) -> Iterator[Part]:
@@ -203,7 +232,7 @@ def _starting(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
 
 
 def _link(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
-    """From the loss of a monitored link until the service has stopped. No node is fenced."""
+    """From the loss of a monitored link until the service begins to stop. No node is fenced."""
     watchers = [each for each in pacemaker.primitives.values() if each.agent == "ocf:quorate:links"]
     moving = [id_ for id_ in service.primitives if _moves(pacemaker, id_)]
     ruled = _ruled(pacemaker)
@@ -214,7 +243,6 @@ def _link(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
     yield Part("time-out of the link monitor", SILENCE, "ocf:quorate:links", SILENCE)
     dampening = seconds(value(watcher.parameters, "dampening")) or float(DAMPENING)
     yield Part("dampening of the link monitors", dampening, "delay, the parameter dampening", dampening)
-    yield from _stopping(pacemaker, service)
 
 
 def _disk(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:

@@ -156,6 +156,9 @@ def test_a_dependent_service_is_down_as_long_as_its_dependency() -> None:
     assert found["identity", "link"].expected == found["database", "link"].expected
     assert "database" in found["identity", "link"].parts[0].name
     assert found["database", "link"].expected > found["database", "node"].expected
+    first, *own_steps = found["image", "link"].parts
+    assert first.seconds == found["database", "link"].expected, "images leave a node after the database"
+    assert [part.name.split()[0] for part in own_steps] == ["unmount", "demotion", "promotion", "mount"]
 
 
 def test_fencing_by_disk_or_watchdog_takes_its_own_time(cluster: Cluster) -> None:
