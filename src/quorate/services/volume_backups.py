@@ -27,7 +27,7 @@ DRIVERS = {
     "swift": ("swift.SwiftBackupDriver", "backup_swift_object_size"),
 }
 """By kind of store: the driver, and its option for the size of a part."""
-PART = 16 << 20
+PART_BYTES = 16 << 20
 
 
 def clients(store: Store, on: tuple[str, ...]) -> Part:
@@ -46,10 +46,10 @@ def settings(store: Store) -> dict[str, str]:
         own["backup_share"] = external_stores.export(store)
         own["backup_mount_options"] = external_stores.mount_options(store)
     return {
-        # A restore needs five times the size of a part in memory. Cinder's defaults, 15 operations and parts of 50 MB
-        # to 2 GB, could take the memory of the database.
+        # A restore has several copies of a part in memory. Cinder's defaults, 15 operations and parts of 50 MB to
+        # 2 GB, could take the memory of the database.
         "backup_max_operations": Default("4"),
-        part_size: Default(str(PART)),
+        part_size: Default(str(PART_BYTES)),
         **own,
         "backup_driver": f"cinder.backup.drivers.{driver}",
     }
