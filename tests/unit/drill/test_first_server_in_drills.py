@@ -1,5 +1,6 @@
 """A drill of a cloud with its first server: which services have a probe, and the server's own row."""
 
+import asyncio
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -16,7 +17,7 @@ from quorate.drill.faults.targets import Target
 from quorate.drill.judgement import addresses
 from quorate.drill.judgement.addresses import SERVER
 from quorate.drill.prediction.forecast import predict
-from quorate.drill.run import compute_nodes, programs
+from quorate.drill.run import compute_nodes, diagnostics, programs
 from quorate.drill.run.preparation import parse_target
 from quorate.drill.sequences import campaign
 from quorate.drill.server.first import FirstServer
@@ -46,6 +47,19 @@ def test_the_volumes_are_probed_once_there_is_a_server_with_one() -> None:
     with pytest.raises(InputError, match="`block-storage` has a probe only after `quorate demo`"):
         drill(None, "block-storage").probed()
     assert "block-storage" not in drill(FIRST, fault="all-hosts-lost").probed(), "the server is lost, too"
+
+
+def test_diagnostics_include_the_compute_nodes_that_are_involved(tmp_path: Path) -> None:
+    class Answering(Hosts):
+        async def host(self, name):
+            return self
+
+        async def python(self, program, request, timeout):
+            return {"inputs": {}, "left_out": 0, "journal": "", "kernel": "7", "packages": request["packages"]}
+
+    assert asyncio.run(diagnostics.collect(Answering([]), DESIGN, tmp_path, 0.0, ("ctl1", "cmp2"))) == []
+    assert sorted(each.name for each in (tmp_path / "evidence").iterdir()) == ["cmp2", "ctl1", "ctl2", "ctl3"]
+    assert "openvswitch-switch" in (tmp_path / "evidence/cmp2/versions.json").read_text()
 
 
 def test_the_server_has_a_row_with_its_own_objective() -> None:

@@ -7,6 +7,7 @@ import asyncio
 import base64
 import json
 import time
+from collections.abc import Collection
 from pathlib import Path
 
 from quorate import node
@@ -21,19 +22,22 @@ MARGIN = 30.0
 LIMIT = 180.0
 
 
-async def collect(hosts: Hosts, design: Design, folder: Path, since: float) -> list[str]:
-    """Fetches the diagnostics from all nodes at once. Returns a sentence for everything that is missing.
+async def collect(
+    hosts: Hosts, design: Design, folder: Path, since: float, involved: Collection[str] = ()
+) -> list[str]:
+    """Fetches the diagnostics from all controllers at once. Returns a sentence for everything that is missing.
 
     Args:
         hosts: the connections to the nodes.
         design: has each node's packages.
         folder: the drill's folder.
         since: when the drill began, in seconds since the epoch.
+        involved: compute nodes among these are included.
     """
     program = node.source("diagnostics")
 
     async def fetch(name: str) -> str:
-        packages = sorted({"pacemaker", "corosync", "drbd-utils", "libc6", *design.hosts[name].packages})
+        packages = sorted({"pacemaker", "corosync", "drbd-utils", "libc6", *design.all_hosts[name].packages})
         request = {"ago": time.time() - since + MARGIN, "scheduler": SCHEDULER, "packages": packages}
         try:
             answer = await (await hosts.host(name)).python(program, request, timeout=LIMIT)
@@ -48,4 +52,5 @@ async def collect(hosts: Hosts, design: Design, folder: Path, since: float) -> l
         (place / "versions.json").write_text(json.dumps(versions, indent=2) + "\n")
         return f"{answer['left_out']} older inputs of the scheduler were left on {name}" if answer["left_out"] else ""
 
-    return [line for line in await asyncio.gather(*map(fetch, design.hosts)) if line]
+    names = [name for name in design.all_hosts if name in design.hosts or name in involved]
+    return [line for line in await asyncio.gather(*map(fetch, names)) if line]

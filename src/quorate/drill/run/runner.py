@@ -122,8 +122,9 @@ async def _change_node(drill: Drill, last: Verdict, progress: Progress) -> None:
 
 async def _collect_diagnostics(prepared: PreparedDrill, progress: Progress) -> None:
     drill = prepared.drill
+    involved = (*prepared.target.nodes, *([drill.server.host] if drill.server else []))
     with progress.phase("Collecting diagnostics from the nodes") as say:
-        for line in await diagnostics.collect(drill.hosts, drill.design, prepared.folder, prepared.started):
+        for line in await diagnostics.collect(drill.hosts, drill.design, prepared.folder, prepared.started, involved):
             say(line)
 
 
