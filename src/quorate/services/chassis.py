@@ -63,7 +63,8 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         File(ID_FILE, (f"{chassis}\n",)),
         File(f"/etc/systemd/system/{SETTINGS}", (_settings(host, chassis, cluster),), restarts=(SETTINGS,)),
         File("/etc/systemd/system/ovn-controller.service.d/quorate.conf", (CONTROLLER_DROP_IN,)),
-        File("/etc/systemd/system/ovsdb-server.service.d/quorate.conf", (DATABASE_DROP_IN,)),
+        File("/etc/systemd/system/ovsdb-server.service.d/quorate.conf", (RESTART_ALONE,)),
+        File("/etc/systemd/system/ovs-vswitchd.service.d/quorate.conf", (RESTART_ALONE,)),
     )
 
 
@@ -158,8 +159,8 @@ StartLimitIntervalSec=0
 Restart=always
 RestartSec=1
 """
-DATABASE_DROP_IN = """\
-# By default, systemd would restart the switch with its database, and so interrupt the servers' networks.
+RESTART_ALONE = """\
+# If the switch or its database ends, systemd would by default restart both. The servers' networks would wait for that.
 [Service]
 RestartMode=direct
 """

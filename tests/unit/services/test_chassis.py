@@ -118,6 +118,11 @@ def test_systemd_never_gives_up_on_the_controller() -> None:
         assert "\nStartLimitIntervalSec=0\n" in drop_in
 
 
+@pytest.mark.parametrize("unit", ["ovs-vswitchd.service", "ovsdb-server.service"])
+def test_the_switch_and_its_database_restart_without_each_other(unit: str) -> None:
+    assert "\nRestartMode=direct\n" in files("cmp1", "")[f"/etc/systemd/system/{unit}.d/quorate.conf"]
+
+
 def test_only_gateways_connect_routers() -> None:
     settings = " ".join(commands("cmp2", PROVIDER % "")[0])
     assert "ovn-bridge-mappings=public:" in settings
