@@ -1,9 +1,9 @@
 #!/bin/sh
 # The fence agent fence_ipmilan, except that a reboot begins at once, and is complete as soon as the node is off.
 #
-# fence_ipmilan opens a session with the BMC for each question, which takes a slow BMC about five seconds, and first asks
-# whether the node is on. So this agent sends "off" first, and waits for "off" in the same session. If that fails,
-# fence_ipmilan does it in its own way.
+# fence_ipmilan opens a session with the BMC for each question, which takes a slow BMC about five seconds. So this agent
+# uses a single one: it asks for the state, sends "off", and waits for "off". A node that was off before needs no wait. If
+# that fails, fence_ipmilan does it in its own way.
 #
 # For a reboot, fence_ipmilan also waits until the node is on again. Pacemaker starts no service elsewhere in the
 # meantime, although it could: a slow BMC needs seconds for that, and a node with a dead power supply never comes on. So
@@ -24,16 +24,16 @@ switch_off_at_once() {
     cipher=$(value cipher)
     [ -z "$cipher" ] || set -- "$@" -C "$cipher"
     folder=$(mktemp -d) && mkfifo "$folder/commands" && exec 3<>"$folder/commands" && rm -r "$folder" || return
-    echo chassis power off >&3
+    printf 'chassis power %s\n' status off >&3
     timeout "$(value power_timeout)" "$(value ipmitool_path)" "$@" shell <&3 2>&1 | {
-        is_off=false
+        is_off=false is_switching=false
         while read -r line; do
             case $line in
                 *'ipmitool>'*) continue ;; # the command itself
                 'Chassis Power is off') is_off=true && echo exit && continue ;;
-                'Chassis Power is on') sleep 1 ;;
+                'Chassis Power is on') $is_switching && sleep 1 || continue ;;
                 # The answer to "off". A BMC may report a wrong state right after the change.
-                *) sleep "$(value power_wait)" ;;
+                *) ! $is_off && is_switching=true && sleep "$(value power_wait)" || continue ;;
             esac
             echo chassis power status
         done >&3

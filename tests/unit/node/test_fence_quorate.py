@@ -38,7 +38,7 @@ class Server(Bmc):
     def get_power_state(self):
         with (folder / "requests").open("a") as log:
             log.write("status\\n")
-        return "off" if self.off_at and time.monotonic() > self.off_at else "on"
+        return "off" if (folder / "dead").exists() or self.off_at and time.monotonic() > self.off_at else "on"
 
     def power_off(self):
         with (folder / "requests").open("a") as log:
@@ -81,6 +81,7 @@ esac
         self.reachable = folder / "reachable"
         self.reachable.touch()
         self.broken = folder / "broken"
+        self.dead = folder / "dead"
         self.requests = folder / "requests"
         self.password = folder / "password"
         self.password.write_text("pa ss")
@@ -118,12 +119,21 @@ def agent(tmp_path: Path) -> Iterator[Agent]:
 def test_a_reboot_is_complete_as_soon_as_the_node_is_off(agent: Agent) -> None:
     called = agent("reboot")
     assert (called.returncode, called.stdout) == (0, "")
-    first, *questions = agent.requests.read_text().split()
-    assert first == "off" and {*questions} == {"status"}
+    first, second, *questions = agent.requests.read_text().split()
+    assert (first, second, {*questions}) == ("status", "off", {"status"})
     await_that(lambda: agent.actions() == ["on"])
     assert not agent.switched_on.exists()
     agent.is_on.touch()
     await_that(agent.switched_on.exists)
+
+
+def test_a_node_that_was_off_before_needs_no_time_to_switch(agent: Agent) -> None:
+    agent.dead.touch()
+    agent.is_on.touch()
+    assert agent("reboot").returncode == 0
+    assert agent.requests.read_text().split() == ["status", "off"]
+    await_that(agent.switched_on.exists)
+    assert agent.actions() == ["on"]
 
 
 def test_without_an_answer_it_is_up_to_fence_ipmilan(agent: Agent) -> None:
