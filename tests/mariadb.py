@@ -35,6 +35,7 @@ def galera(port: int, first: int = 0) -> list[str]:
     provider += ";pc.wait_prim_timeout=PT2M"
     return [
         *("--wsrep-on=ON", f"--wsrep-provider={GALERA}", "--binlog-format=ROW", "--wsrep-sst-method=copy"),
+        "--wsrep-sync-wait=1",
         *("--wsrep-node-address=127.0.0.1", f"--wsrep-cluster-address=gcomm://127.0.0.1:{first or port}"),
         "--wsrep-auto-increment-control=OFF",  # otherwise, the IDs of new rows depend on the server
         *(() if first else ("--wsrep-new-cluster",)),

@@ -5,7 +5,13 @@ It differs from `ocf:quorate:mariadb` in its patience. A server may wait for oth
 all data. During a start Pacemaker begins nothing else in the cluster, not even the start of the server that this one
 waits for. So a start ends soon, and a monitor accepts a server that is starting. `galera_state` tells its state, and
 HAProxy sends it no clients before it has all data.
+
+A stop is graceful for clients, too. MariaDB itself would end their transactions at once. So the agent first tells
+HAProxy to send new connections to another server, and then closes each connection between two of its transactions.
+Connection pools replace such a connection without an error.
 """
+
+import os
 
 TYPE_CHECKING = False  # as in `typing`, without its import
 if TYPE_CHECKING:
@@ -15,12 +21,45 @@ else:
 
     import mariadb  # on a node, in the same folder
 
+LEAVING = ocf.Parameter("leaving", "/run/quorate-galera-leaving", "The file that tells galera-state of a planned stop")
+
 PATIENCE = 10
 """Seconds in which most servers start that wait for nothing."""
+NOTICED = 0.7
+"""Seconds for two checks of HAProxy."""
+DRAIN = 5
+"""Seconds in which transactions can end before a stop."""
+
+CLIENTS = "information_schema.processlist WHERE host LIKE '%:%'"
+CLOSE_IDLE = f"""
+BEGIN NOT ATOMIC
+    DECLARE deadline DATETIME(3) DEFAULT SYSDATE(3) + INTERVAL {NOTICED + DRAIN} SECOND;
+    DECLARE pause DOUBLE DEFAULT {NOTICED};
+    DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;
+    WHILE SYSDATE(3) < deadline AND EXISTS (SELECT 1 FROM {CLIENTS}) DO
+        DO SLEEP(pause);
+        SET pause = 0.11;
+        FOR idle IN (
+            SELECT id, query_id FROM {CLIENTS} AND command = 'Sleep' AND time_ms > 20
+            AND id NOT IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx) ORDER BY time_ms
+        ) DO
+            IF EXISTS (SELECT 1 FROM {CLIENTS} AND id = idle.id AND query_id = idle.query_id AND command = 'Sleep') THEN
+                KILL CONNECTION idle.id;
+            END IF;
+        END FOR;
+    END WHILE;
+END
+"""  # noqa: S608  constants only
+"""Closes the connections without a transaction, until none is left. Error 1094 means that a client was faster.
+
+`innodb_trx` is only refreshed after 0.1 s without a reader. A connection that was used a moment ago may be about to
+begin a transaction. Of the others, a pool takes the oldest one next, so that one comes last, after another check.
+"""
 
 
 def start() -> int:
     """Starts the unit, and returns when the server is ready or after `PATIENCE`."""
+    stay()  # after an interrupted stop
     if not mariadb.silence(mariadb.SOON):
         return ocf.SUCCESS
     try:
@@ -28,6 +67,37 @@ def start() -> int:
     except TimeoutError:
         ocf.warn(f"{mariadb.UNIT.value} is still starting; `systemctl status` shows what it waits for")
     return ocf.SUCCESS
+
+
+def stop() -> int:
+    """Moves the clients to another server, and stops the unit."""
+    # Without a process in the unit, the socket may be that of another server.
+    if not ocf.is_empty(mariadb.UNIT.value) and not mariadb.silence(mariadb.SOON) and (problem := drain()):
+        ocf.warn(f"transactions of clients may be cut off: {problem}")
+    try:
+        return mariadb.stop()
+    finally:
+        stay()
+
+
+def stay() -> None:
+    """Lets HAProxy send new connections to the server whenever it is healthy."""
+    if os.path.exists(LEAVING.value):
+        os.unlink(LEAVING.value)
+
+
+def drain() -> str:
+    """Waits until the server has no clients, or for `DRAIN`. Returns an error's text: a failed stop means fencing."""
+    import subprocess  # here, because it takes long to load
+
+    client = ("mariadb", "--no-defaults", "--skip-ssl", f"--socket={mariadb.SOCKET.value}", "--delimiter=//", "mysql")
+    try:
+        open(LEAVING.value, "w").close()
+        return subprocess.run(
+            client, input=CLOSE_IDLE, capture_output=True, text=True, timeout=2 * DRAIN
+        ).stderr.strip()
+    except (OSError, subprocess.TimeoutExpired) as error:
+        return str(error)
 
 
 def monitor() -> int:
@@ -45,11 +115,11 @@ def main() -> None:
     ocf.run(
         "galera-server",
         "A MariaDB server of a Galera cluster, as a systemd unit\n"
-        "Starts and stops the unit. A start doesn't wait until the server has all data.",
-        [mariadb.UNIT, mariadb.SOCKET, mariadb.ANSWER],
+        "Starts and stops the unit. A start doesn't wait until the server has all data. A stop lets transactions end.",
+        [mariadb.UNIT, mariadb.SOCKET, mariadb.ANSWER, LEAVING],
         [
             ocf.Action("start", start, timeout=60),
-            ocf.Action("stop", mariadb.stop, timeout=60),
+            ocf.Action("stop", stop, timeout=60),
             ocf.Action("monitor", monitor, timeout=15, interval=5),
             ocf.Action("validate-all", mariadb.validate, timeout=10),
         ],

@@ -6,6 +6,8 @@
 The status is 200 if the server belongs to Galera's primary component and has all changes, else 503. The body has the
 details in JSON. An open port proves less: a server that joins accepts connections and rejects every statement.
 
+Before a planned stop the status is 404 (`galera_server`). HAProxy then keeps the connections, but adds none.
+
 A donor counts as healthy. It helps another node to join, and must not lose its clients for that.
 
 One thread asks the server every `INTERVAL` seconds, over one connection. So many requests cost no more than a few, and
@@ -40,6 +42,8 @@ IP_FREEBIND = 15
 """From <linux/in.h>: the address may come later than this program."""
 LEFT_AFTER = 10
 """Seconds without a connection to the cluster after which a server needs a restart."""
+LEAVING = "/run/quorate-galera-leaving"
+"""The resource agent creates this file while it stops the server."""
 DONOR, SYNCED = "2", "4"
 """Values of `wsrep_local_state`."""
 VARIABLES = ("wsrep_cluster_status", "wsrep_local_state", "wsrep_local_state_comment", "wsrep_ready", "wsrep_connected")
@@ -164,7 +168,9 @@ def end(note: str) -> None:
 
 def answer(state: "dict[str, Any]") -> bytes:
     """The whole answer to a request."""
-    status = "200 OK" if state["healthy"] else "503 Service Unavailable"
+    status = "503 Service Unavailable"
+    if state["healthy"]:
+        status = "404 Not Found" if os.path.exists(LEAVING) else "200 OK"
     return f"HTTP/1.0 {status}\r\nContent-Type: application/json\r\n\r\n{json.dumps(state)}".encode()
 
 

@@ -17,7 +17,8 @@ cluster. And it runs the server outside of systemd, where `apply` and drills don
 `quorate.node.galera_start` begins the cluster with the newest data.
 
 Several servers could execute statements at the same time. But then transactions fail with deadlocks at their commit,
-and OpenStack's services repeat only a few of them.
+and OpenStack's services repeat only a few of them. That happens only in the moment of a planned switch-over, in which
+the last transactions end on the old writer (`quorate.node.galera_server`).
 """
 
 from quorate import node
@@ -181,6 +182,8 @@ wsrep-node-address             = {own}
 wsrep-provider-options         = "{";".join(f"{name}={value}" for name, value in provider.items())}"
 # While a server catches up, the others write only as fast as it does.
 wsrep-slave-threads            = 4
+# Just after a change of the writer, a read would otherwise miss the last commits of the other server.
+wsrep-sync-wait                = 1
 binlog-format                  = ROW
 innodb-autoinc-lock-mode       = 2
 
@@ -255,11 +258,22 @@ def routing(host: str, servers: dict[str, str], database: Database, cluster: Clu
 
     A dead server is noticed after two checks, in about a second. All connections to it end then, because a client would
     wait for an answer for ever.
+
+    A server that is about to stop keeps its connections. HAProxy would also send it new ones while it is in the table.
+    A condition can't ask for this state of a server, but for the usable servers of a backend. So each has its own.
     """
     peers = "".join(f"    peer {each} {cluster.internal_address(each)}:{PEERS_PORT}\n" for each in cluster.nodes)
     lines = "".join(
         f"    server {name} {address} id {number}{' backup' if name == host else ''}\n"
         for number, (name, address) in enumerate(servers.items(), 1)
+    )
+    stays = "".join(
+        f"    stick match int(1) if {{ int(1),table_server_id eq {number} }} {{ nbsrv(database-{name}) gt 0 }}\n"
+        for number, name in enumerate(servers, 1)
+    )
+    trackers = "".join(
+        f"\nbackend database-{name}\n    server {name} {address} track database/{name}\n"
+        for name, address in servers.items()
     )
     return f"""
 global
@@ -273,6 +287,8 @@ defaults database
     mode tcp
     log global
     option log-health-checks
+    option httpchk GET /
+    http-check disable-on-404
     timeout connect 1s
     timeout check 500ms
     # MariaDB ends idle connections earlier.
@@ -292,13 +308,12 @@ listen database
     bind {database.vip.ip}:{database.port} transparent
     maxconn {front.SECTION_CONNECTIONS}
     balance first
-    # The writer, until it fails. HAProxy couldn't change it in a table without room for a second entry.
+    # The writer, until it fails or leaves. HAProxy couldn't change it in a table without room for a second entry.
     stick-table type integer size 10 peers database
-    stick on int(1)
+{stays}    stick store-request int(1)
     # A connection that fails goes to another server, which is the writer from then on.
     retries 3
     option redispatch 1
-    option httpchk GET /
     default-server check port {STATE_PORT} inter 300ms fastinter 100ms downinter 500ms fall 2 rise 2 tcp-ut 5s \
 on-marked-down shutdown-sessions
-{lines}"""
+{lines}{trackers}"""

@@ -1,11 +1,17 @@
 """The agent of a Galera server, run as by Pacemaker. A small program takes the server's place."""
 
+import contextlib
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pymysql
 import pytest
+from tests.mariadb import GALERA, galera, running
+from tests.ports import free_port
+from tests.waiting import await_that
 
-from quorate.node import source
+from quorate.node import galera_state, source
 
 from . import agents
 from .agents import NOT_RUNNING, SUCCESS, Agent, installed, process, script
@@ -33,7 +39,8 @@ def unit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 @pytest.fixture
 def agent(unit: Path) -> Agent:
     (unit / "mariadb.py").write_text(source("mariadb"))
-    patient = installed(unit, "galera_server", OCF_RESKEY_socket="/proc/self/cwd/socket", OCF_RESKEY_answer_timeout="1")
+    given = {"socket": "/proc/self/cwd/socket", "answer_timeout": "1", "leaving": str(unit / "leaving")}
+    patient = installed(unit, "galera_server", **{f"OCF_RESKEY_{name}": value for name, value in given.items()})
     patient.path.write_text(patient.path.read_text().replace("PATIENCE = 10", "PATIENCE = 1"))
     return patient
 
@@ -56,5 +63,39 @@ def test_a_server_that_waits_for_others_delays_no_other_resource(agent: Agent, u
     assert not process(unit)
 
 
+@pytest.mark.needs(GALERA)
+def test_before_a_stop_connections_end_between_their_transactions(agent: Agent, unit: Path) -> None:
+    port = free_port()
+    agent("start")
+    with running("--no-defaults", *galera(free_port()), port=port) as server, contextlib.ExitStack() as stack:
+        server.ask("CREATE DATABASE own; CREATE TABLE own.t (n INT PRIMARY KEY)")
+        idle, reads, writes = (pymysql.connect(host="127.0.0.1", port=port, user="root") for _ in range(3))
+        reads.query("SELECT * FROM own.t")
+        writes.query("INSERT INTO own.t VALUES (7)")
+
+        def connected() -> set[int]:
+            return {*map(int, server.ask("SELECT id FROM information_schema.processlist WHERE host LIKE '%:%'"))}
+
+        stop = stack.enter_context(ThreadPoolExecutor()).submit(agent, "stop", OCF_RESKEY_socket=str(server.socket))
+        await_that(lambda: idle.thread_id() not in connected())
+        assert (unit / "leaving").exists()
+        assert connected() == {reads.thread_id(), writes.thread_id()}
+        reads.rollback()
+        writes.commit()
+        assert (stop.result().returncode, stop.result().stderr, process(unit)) == (SUCCESS, "", None)
+        assert (connected(), server.ask("SELECT n FROM own.t")) == (set(), ["7"])
+    assert not (unit / "leaving").exists()
+
+
+def test_a_start_ends_an_interrupted_stop(agent: Agent, unit: Path) -> None:
+    (unit / "leaving").touch()
+    assert agent("start").returncode == SUCCESS
+    assert not (unit / "leaving").exists()
+
+
+def test_both_programs_have_the_same_file(agent: Agent) -> None:
+    assert f'default="{galera_state.LEAVING}"' in agent("meta-data").stdout
+
+
 def test_its_description(agent: Agent) -> None:
-    agents.describes_itself(agent, "galera-server", {"unit", "socket", "answer_timeout"})
+    agents.describes_itself(agent, "galera-server", {"unit", "socket", "answer_timeout", "leaving"})

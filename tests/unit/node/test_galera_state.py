@@ -10,18 +10,22 @@ from tests.mariadb import GALERA, galera, running
 from tests.ports import free_port
 from tests.waiting import await_that
 
-from quorate.node import galera_start, galera_state, inspect
+from quorate.node import galera_servers, galera_start, galera_state, inspect
 
 
 @pytest.mark.needs(GALERA)
 def test_only_a_member_of_the_cluster_is_healthy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("USER", "root")
+    monkeypatch.setattr(galera_state, "LEAVING", str(leaving := tmp_path / "leaving"))
     place, note, group = f"127.0.0.1:{free_port()}", tmp_path / "note", free_port()
     with running("--no-defaults", *galera(group)) as server:
         arguments = (*place.split(":"), str(server.socket), str(note))
         threading.Thread(target=galera_state.main, args=arguments, daemon=True).start()
         await_that(lambda: galera_start.ask(place).get("healthy"))
         assert inspect.galera_state(place) == {"healthy": True, "primary": True, "state": "Synced"}
+        for change, status in ((leaving.touch, b"404"), (leaving.unlink, b"200")):
+            change()
+            await_that(lambda status=status: galera_servers.exchange(place, b"GET /\r\n")[9:12] == status)
     # Without a server it passes on what the start has noted, while that still runs.
     note.write_text(json.dumps({"process": os.getpid(), "change": 7}))
     await_that(lambda: galera_start.ask(place).get("change") == 7)

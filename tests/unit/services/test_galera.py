@@ -35,7 +35,7 @@ class Server:
     """A server that tells its name, and the program that tells its state."""
 
     def __init__(self, name: str, address: str) -> None:
-        self.name, self.healthy = name, True
+        self.name, self.healthy, self.leaving = name, True, False
         self._sockets = [socket.create_server((address, port)) for port in (3306, galera.STATE_PORT)]
         for each, answer in zip(self._sockets, (self._greet, self._tell), strict=True):
             threading.Thread(target=self._serve, args=(each, answer), daemon=True).start()
@@ -54,7 +54,8 @@ class Server:
     def _tell(self, connection: socket.socket) -> None:
         with connection, contextlib.suppress(OSError):
             connection.recv(4096)
-            connection.sendall(b"HTTP/1.0 200 OK\r\n\r\n" if self.healthy else b"HTTP/1.0 503 No\r\n\r\n")
+            status = 503 if not self.healthy else 404 if self.leaving else 200
+            connection.sendall(f"HTTP/1.0 {status} State\r\n\r\n".encode())
 
     def close(self) -> None:
         for each in self._sockets:
@@ -145,6 +146,25 @@ def test_all_clients_get_one_server_which_changes_only_when_it_fails(
         client.settimeout(0.1)
         with pytest.raises(TimeoutError):  # it is still connected
             client.recv(1)
+
+
+@pytest.mark.needs("haproxy")
+def test_a_writer_that_leaves_keeps_its_connections_and_gets_no_more(
+    cluster: Cluster, servers: dict[str, Server], tmp_path: Path
+) -> None:
+    with contextlib.closing(Router(tmp_path, "ctl3", cluster)) as router:
+        await_that(lambda: router.writer() == "ctl1")
+        _, client = router.connect()
+        servers["ctl1"].leaving = True
+        await_that(lambda: router.status("ctl1") == "NOLB")
+        assert router.writer() == "ctl2"
+        client.settimeout(0.1)
+        with pytest.raises(TimeoutError):  # it is still connected
+            client.recv(1)
+
+        servers["ctl1"].leaving = False
+        await_that(lambda: router.status("ctl1") == "UP")
+        assert {router.writer() for _ in range(10)} == {"ctl2"}
 
 
 @pytest.mark.needs("haproxy")
