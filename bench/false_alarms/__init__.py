@@ -1,0 +1,1 @@
+"""Does a healthy cluster under stress fence a node or fail over?"""

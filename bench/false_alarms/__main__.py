@@ -1,0 +1,40 @@
+"""Looks for false alarms of a cluster under stress: `python -m bench.false_alarms FOLDER`, as root.
+
+Each configuration is examples/database.yaml with a value of `token`. It gets the stress once for each length of pauses.
+The same command continues an interrupted run, and one with a higher --count adds rounds.
+"""
+
+import sys
+
+from bench.false_alarms import trials
+from bench.shared import rounds
+
+from quorate.cli.signals import end_like_ctrl_c
+
+TOKENS = ("500ms", "750ms", "1s", "2s")
+
+
+def main() -> None:
+    """Reads the options."""
+    parser = rounds.parser("bench.false_alarms", __doc__, TOKENS)
+    parser.add_argument("--pause", action="append", type=int, metavar="MS", help="length of the nodes' pauses (200)")
+    parser.add_argument("--minutes", type=int, default=60, metavar="N", help="of each stress (%(default)s)")
+    given = parser.parse_args()
+    folder = given.folder.resolve()
+    complete = True
+    if not given.report:
+        end_like_ctrl_c()
+        stresses = [trials.Stress(pause, given.minutes).name for pause in sorted(given.pause or [200])]
+        tokens = given.configuration or TOKENS
+        complete = rounds.run("bench.false_alarms.visit", folder, given.count, tokens, stresses, keep=given.keep)
+    if found := trials.load(folder):
+        text = trials.report(found)
+        (folder / "report.md").write_text(text)
+        print(f"\n{text}\nSaved in {folder / 'report.md'}.")
+    else:
+        print("There are no results yet.")
+    sys.exit(not complete)
+
+
+if __name__ == "__main__":
+    main()
