@@ -313,6 +313,8 @@ DROP_IN = f"""\
 [Service]
 # Debian's preparations are for Galera and for upgrades; each start of a shell lengthens an outage.
 ExecStartPre=
+ExecStart=
+ExecStart=/usr/sbin/mariadbd $MYSQLD_OPTS
 ExecStartPost=
 EnvironmentFile=
 RuntimeDirectory=mysqld

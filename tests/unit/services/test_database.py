@@ -110,3 +110,9 @@ def test_a_long_recovery_is_not_interrupted(cluster: Cluster, service: Database)
     timeouts = {each.name: each.timeout for each in server.operations}
     (silent,) = re.findall(r"TimeoutStartSec=(\d+)", database.DROP_IN)
     assert timeouts["start"] <= 180 < 900 <= int(silent)
+
+
+def test_the_server_starts_without_debian_s_scripts() -> None:
+    """Debian's unit has `galera_recovery` in its command, too."""
+    commands = re.findall(r"(?m)^ExecStart\w*=.*", database.DROP_IN)
+    assert commands == ["ExecStartPre=", "ExecStart=", "ExecStart=/usr/sbin/mariadbd $MYSQLD_OPTS", "ExecStartPost="]
