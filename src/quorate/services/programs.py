@@ -240,6 +240,10 @@ TimeoutStartSec={LONGEST_START}
 TimeoutStopSec={STOP_TIMEOUT // 4 if program.wsgi else GRACE}
 SendSIGKILL=yes
 LimitNOFILE=65535
+# While the database is away, all programs log errors at once. They must leave processor time for its start.
+Nice=10
+# Without this, Python parses the source for each line of a traceback, to underline a part of it.
+Environment=PYTHONNODEBUGRANGES=1
 {rights}"""
 
 

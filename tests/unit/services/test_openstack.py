@@ -226,6 +226,16 @@ def test_programs_may_finish_their_work_when_they_stop(whole: Cluster, name: str
 
 
 @pytest.mark.parametrize("name", WITH_WORKERS)
+def test_programs_leave_processor_time_for_a_failover(whole: Cluster, name: str) -> None:
+    """Their tracebacks about the missing database made its start take 43 s."""
+    programs = [text for text in units_of(name, whole).values() if "Description=OpenStack" in text]
+    assert programs
+    for text in programs:
+        assert int(*values(text, "Nice")) > 0
+        assert "PYTHONNODEBUGRANGES=1" in values(text, "Environment")
+
+
+@pytest.mark.parametrize("name", WITH_WORKERS)
 def test_a_program_has_a_connection_for_each_message_that_it_handles(whole: Cluster, name: str) -> None:
     conf = configuration(name, whole)
     (pool,) = {int(size) for size in re.findall(r"^max_pool_size = (\d+)$", conf, re.MULTILINE)}
