@@ -64,7 +64,7 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         File(f"/etc/systemd/system/{SETTINGS}", (_settings(host, chassis, cluster),), restarts=(SETTINGS,)),
         File("/etc/systemd/system/ovn-controller.service.d/quorate.conf", (CONTROLLER_DROP_IN,)),
         File("/etc/systemd/system/ovsdb-server.service.d/quorate.conf", (RESTART_ALONE,)),
-        File("/etc/systemd/system/ovs-vswitchd.service.d/quorate.conf", (RESTART_ALONE,)),
+        File("/etc/systemd/system/ovs-vswitchd.service.d/quorate.conf", (RESTART_ALONE, WITHOUT_BFD)),
     )
 
 
@@ -163,4 +163,10 @@ RESTART_ALONE = """\
 # If the switch or its database ends, systemd would by default restart both. The servers' networks would wait for that.
 [Service]
 RestartMode=direct
+"""
+WITHOUT_BFD = """\
+# After a boot, the tunnels would answer BFD before OVN's controller has added any flow. The other gateways would then
+# return their routers too early. The controller switches BFD on again.
+ExecStartPre=-/bin/sh -c 'ovs-vsctl --timeout=30 --bare --columns=_uuid find Interface type=geneve | \\
+    sed -n "s/..*/-- clear Interface & bfd/p" | xargs -r ovs-vsctl --timeout=30 --no-wait'
 """

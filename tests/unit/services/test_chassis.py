@@ -1,6 +1,7 @@
 """Open vSwitch's settings on compute nodes and gateways, written into a real database."""
 
 import json
+import os
 import re
 import shlex
 import subprocess
@@ -121,6 +122,24 @@ def test_systemd_never_gives_up_on_the_controller() -> None:
 @pytest.mark.parametrize("unit", ["ovs-vswitchd.service", "ovsdb-server.service"])
 def test_the_switch_and_its_database_restart_without_each_other(unit: str) -> None:
     assert "\nRestartMode=direct\n" in files("cmp1", "")[f"/etc/systemd/system/{unit}.d/quorate.conf"]
+
+
+@pytest.mark.needs("ovs-vsctl")
+def test_a_gateway_that_boots_gets_no_router_before_its_controller_runs(
+    vsctl: Callable[..., str], tmp_path: Path
+) -> None:
+    """The router's floating IPs were silent for 12 s."""
+    unit = files("cmp1")["/etc/systemd/system/ovs-vswitchd.service.d/quorate.conf"].replace("\\\n", " ")
+    (command,) = map(shlex.split, re.findall(r"^ExecStartPre=-(.*)$", unit, re.MULTILINE))
+    (tmp_path / "db.sock").symlink_to("socket")
+    environment = {"PATH": os.environ["PATH"], "OVS_RUNDIR": str(tmp_path)}
+    subprocess.run(command, env=environment, check=True)  # at the first start there is no tunnel
+    kinds = {"ovn-1": "geneve", "ovn-2": "geneve", "own": "vxlan"}
+    vsctl("add-br", "br-int")
+    for name, kind in kinds.items():
+        vsctl("add-port", "br-int", name, "--", "set", "Interface", name, f"type={kind}", "bfd:enable=true")
+    subprocess.run(command, env=environment, check=True)
+    assert [vsctl("get", "Interface", name, "bfd").strip() for name in kinds] == ["{}", "{}", '{enable="true"}']
 
 
 def test_only_gateways_connect_routers() -> None:
