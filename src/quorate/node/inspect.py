@@ -81,6 +81,8 @@ UNIT_PROPERTIES = [
     *("Id", "LoadState", "UnitFileState", "ActiveState", "NeedDaemonReload"),
     *("InactiveExitTimestampMonotonic", "StateChangeTimestampMonotonic"),
 ]
+LISTS = ("units", "packages")
+"""Commands whose output means nothing until it is complete: what it lacks would count as absent."""
 STREAMS = """\
 Streams = case rabbit:is_running() of true -> rabbit_amqqueue:list_by_type(rabbit_stream_queue); false -> [] end,
 Name = fun(Q) -> {resource, Host, queue, Stream} = amqqueue:get_name(Q),
@@ -132,6 +134,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
     commands |= {f"generations {minor}": ["drbdsetup", "get-gi", minor] for minor in apart}
 
     results = run(commands, inputs)
+    results |= complete({name: commands[name] for name in LISTS if name in results and results[name]["status"] == 124})
     for minor in apart:
         replication["devices"][minor]["generations"] = results[f"generations {minor}"]["stdout"].strip()
     result = {
@@ -224,6 +227,14 @@ def run(commands: Mapping[str, Sequence[str]], inputs: Mapping[str, str] | None 
             process.kill()  # no wait for its end: it may hang in the kernel, on a suspended device
             status = 124
         results[name] = {"status": status, "stdout": content(out), "stderr": content(err)}
+    return results
+
+
+def complete(commands: Mapping[str, Sequence[str]]) -> dict[str, Result]:
+    """Repeats commands that took too long beside the others. Ends the program if one does so again."""
+    results = run(commands)
+    if slow := [commands[name][0] for name, result in results.items() if result["status"] == 124]:
+        sys.exit(f"{' and '.join(slow)} didn't end within {TIMEOUT:g} s, twice. The host is overloaded or hangs.")
     return results
 
 

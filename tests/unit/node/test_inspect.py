@@ -254,3 +254,20 @@ def test_units_have_the_names_in_the_request() -> None:
 def test_node_names_in_corosync_conf() -> None:
     text = "nodelist {\n  node {\n    name: ctl1\n    nodeid: 1\n  }\n  node {\n nodeid: 7\n name: b\n }\n}\n"
     assert inspect.corosync_nodes(text) == {"1": "ctl1", "7": "b"}
+
+
+@pytest.mark.parametrize("slow_calls", [1, 2])
+def test_half_a_list_of_units_is_no_answer(slow_calls: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Pacemaker seemed to be missing, and `apply` advised to stop MariaDB."""
+    calls, run = tmp_path / "calls", inspect.run
+    script = """echo >> "$1"; echo ActiveState=active; [ "$(wc -l < "$1")" -gt "$2" ] || exec sleep 60
+        echo; echo ActiveState=active"""
+    systemctl = ["sh", "-c", script, "sh", str(calls), str(slow_calls)]
+    monkeypatch.setattr(inspect, "run", lambda commands, *_: run(dict.fromkeys(commands, systemctl)))
+    monkeypatch.setattr(inspect, "TIMEOUT", 1.0)
+    request = {"units": ["mariadb.service", "pacemaker.service"]}
+    if slow_calls == 1:
+        assert list(inspect.answer(request)["units"]) == request["units"]
+    else:
+        with pytest.raises(SystemExit, match="systemctl didn't end within 1 s"):
+            inspect.answer(request)
