@@ -98,7 +98,12 @@ def _longest(service: Any) -> float:
 
 @pytest.mark.parametrize(
     ("fault", "on"),
-    [("gateway-loss", "gateway"), ("iscsi-cut", "active:block-storage"), ("domain-loss", "ctl1:storage")],
+    [
+        ("gateway-loss", "gateway"),
+        ("iscsi-cut", "active:block-storage"),
+        ("domain-loss", "ctl1:storage"),
+        ("domain-loss", "ctl1:management"),
+    ],
 )
 def test_the_paths_of_a_server_fail(cloud: Site, fault: str, on: str) -> None:
     assert cloud.json("drill", fault, "--on", on, *OPTIONS, timeout=2400)["lost"] == 0
