@@ -25,8 +25,8 @@ LEAVING = ocf.Parameter("leaving", "/run/quorate-galera-leaving", "The file that
 
 PATIENCE = 10
 """Seconds in which most servers start that wait for nothing."""
-NOTICED = 0.7
-"""Seconds for two checks of HAProxy."""
+NOTICED = 2
+"""Seconds for several checks of HAProxy. Pacemaker's other actions delay clients in this time."""
 DRAIN = 5
 """Seconds in which transactions can end before a stop."""
 
@@ -40,8 +40,9 @@ BEGIN NOT ATOMIC
         DO SLEEP(pause);
         SET pause = 0.11;
         FOR idle IN (
-            SELECT id, query_id FROM {CLIENTS} AND command = 'Sleep' AND time_ms > 20
-            AND id NOT IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx) ORDER BY time_ms
+            SELECT id, query_id FROM {CLIENTS} AND command = 'Sleep'
+            AND (time_ms BETWEEN 20 AND 50 OR time_ms > 1000)
+            AND id NOT IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx)
         ) DO
             IF EXISTS (SELECT 1 FROM {CLIENTS} AND id = idle.id AND query_id = idle.query_id AND command = 'Sleep') THEN
                 KILL CONNECTION idle.id;
@@ -52,8 +53,9 @@ END
 """  # noqa: S608  constants only
 """Closes the connections without a transaction, until none is left. Error 1094 means that a client was faster.
 
-`innodb_trx` is only refreshed after 0.1 s without a reader. A connection that was used a moment ago may be about to
-begin a transaction. Of the others, a pool takes the oldest one next, so that one comes last, after another check.
+A client may send a statement before it learns of the end. So a connection is closed when its next use is unlikely: just
+after its return to a pool, where it is the last in line, or after a long time without use. In the first milliseconds
+the client may only have tested it. `innodb_trx` is only refreshed after 0.1 s without a reader.
 """
 
 
