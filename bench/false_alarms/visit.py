@@ -99,7 +99,7 @@ async def _stressed(place: Place) -> AsyncIterator[None]:
     ring = cluster.networks_for(Use.RING)[0].name
     addresses = {name: str(each.address_on(ring)) for name, each in cluster.nodes.items()}
     start = ("systemd-run", "--quiet", "--collect", "--unit")
-    file = f"{place.site.design.volumes[0].mountpoint}/bench"
+    file = f"{place.site.design.volumes[0].mountpoint}/bench.zeros"
     await place.run([active], *start, WRITER_UNIT, "sh", "-c", WRITER.replace("$", "$$"), "sh", file)
     for name, address in addresses.items():
         await place.run([name], "sh", "-ec", netem.SHAPE, "sh", address, "loss", "5%")
