@@ -4,8 +4,6 @@ In each round every tool gets a new lab, sets the cluster up, and runs again wit
 after each lab. The same command continues an interrupted run, and one with a higher --count adds rounds.
 """
 
-import sys
-
 from bench.deploy import table, trials
 from bench.deploy.configurations import CONFIGURATIONS
 from bench.shared import rounds
@@ -24,13 +22,8 @@ def main() -> None:
         complete = rounds.run(
             "bench.deploy.visit", folder, given.count, configurations, [trials.SET_UP], keep=given.keep
         )
-    if found := trials.load(folder):
-        text = table.report(found)
-        (folder / "report.md").write_text(text)
-        print(f"\n{text}\nSaved in {folder / 'report.md'}.")
-    else:
-        print("There are no results yet.")
-    sys.exit(not complete)
+    found = trials.load(folder)
+    rounds.end(folder, table.report(found) if found else "", complete=complete)
 
 
 if __name__ == "__main__":

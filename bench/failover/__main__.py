@@ -4,8 +4,6 @@ In each round every configuration is set up in a new lab and gets each fault onc
 fault. The same command continues an interrupted run, and one with a higher --count adds rounds.
 """
 
-import sys
-
 from bench.failover import plot, table, trials
 from bench.failover.configurations import CONFIGURATIONS
 from bench.failover.faults import FAULTS, applies
@@ -35,13 +33,9 @@ def main() -> None:
             applies=lambda name, fault: applies(CONFIGURATIONS[name], fault),
         )
     if found := trials.load(folder):
-        text = table.report(found)
-        (folder / "report.md").write_text(text)
         (folder / "outages.svg").write_bytes(plot.draw(found))
-        print(f"\n{text}\nSaved in {folder / 'report.md'}, with a plot in {folder / 'outages.svg'}.")
-    else:
-        print("There are no results yet.")
-    sys.exit(not complete)
+        print(f"The plot is in {folder / 'outages.svg'}.")
+    rounds.end(folder, table.report(found) if found else "", complete=complete)
 
 
 if __name__ == "__main__":

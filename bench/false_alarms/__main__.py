@@ -4,8 +4,6 @@ Each configuration is examples/database.yaml with a value of `token`. It gets th
 The same command continues an interrupted run, and one with a higher --count adds rounds.
 """
 
-import sys
-
 from bench.false_alarms import trials
 from bench.shared import rounds
 
@@ -27,13 +25,8 @@ def main() -> None:
         stresses = [trials.Stress(pause, given.minutes).name for pause in sorted(given.pause or [200])]
         tokens = given.configuration or TOKENS
         complete = rounds.run("bench.false_alarms.visit", folder, given.count, tokens, stresses, keep=given.keep)
-    if found := trials.load(folder):
-        text = trials.report(found)
-        (folder / "report.md").write_text(text)
-        print(f"\n{text}\nSaved in {folder / 'report.md'}.")
-    else:
-        print("There are no results yet.")
-    sys.exit(not complete)
+    found = trials.load(folder)
+    rounds.end(folder, trials.report(found) if found else "", complete=complete)
 
 
 if __name__ == "__main__":

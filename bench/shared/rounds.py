@@ -14,7 +14,7 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
-from typing import Protocol
+from typing import NoReturn, Protocol
 
 from bench.shared import labs, results
 
@@ -84,6 +84,14 @@ def run(
                     print(f"{name} is left out from now on.", file=sys.stderr)
                     failed.add(name)
     return not failed
+
+
+def end(folder: Path, report: str, *, complete: bool) -> NoReturn:
+    """Prints and saves a report, which is empty without results, and ends the process."""
+    if report:
+        (folder / "report.md").write_text(report)
+    print(f"\n{report}\nSaved in {folder / 'report.md'}." if report else "There are no results yet.")
+    sys.exit(not complete)
 
 
 def _visit(module: str, words: Sequence[str]) -> int:

@@ -228,11 +228,11 @@ def test_programs_may_finish_their_work_when_they_stop(whole: Cluster, name: str
 @pytest.mark.parametrize("name", WITH_WORKERS)
 def test_programs_leave_processor_time_for_a_failover(whole: Cluster, name: str) -> None:
     """Their tracebacks about the missing database made its start take 43 s."""
-    programs = [text for text in units_of(name, whole).values() if "Description=OpenStack" in text]
+    programs = [unit for unit in units_of(name, whole).values() if "Description=OpenStack" in unit]
     assert programs
-    for text in programs:
-        assert int(*values(text, "Nice")) > 0
-        assert "PYTHONNODEBUGRANGES=1" in values(text, "Environment")
+    for unit in programs:
+        assert int(*values(unit, "Nice")) > 0
+        assert "PYTHONNODEBUGRANGES=1" in values(unit, "Environment")
 
 
 @pytest.mark.parametrize("name", WITH_WORKERS)
