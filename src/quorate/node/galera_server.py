@@ -8,7 +8,7 @@ HAProxy sends it no clients before it has all data.
 
 A stop is graceful for clients, too. MariaDB itself would end their transactions at once. So the agent first tells
 HAProxy to send new connections to another server, and then closes each connection between two of its transactions.
-Connection pools replace such a connection without an error.
+A pool that tests its connections before use replaces it without an error.
 """
 
 import os
