@@ -40,7 +40,9 @@ systemd.service(
     _if=any_changed(configuration, key),
 )
 for service in ("corosync", "pacemaker"):
-    systemd.service(name=f"Start {service}", service=service, running=True, enabled=True)
+    # As the other tools: update-rc.d fails in the lab's image.
+    without_sysv = {"SYSTEMCTL_SKIP_SYSV": "1"}
+    systemd.service(name=f"Start {service}", service=service, running=True, enabled=True, _env=without_sysv)
 
 if "storage" in host.groups and not host.get_fact(File, path=CREATED):
     server.shell(

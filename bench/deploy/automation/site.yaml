@@ -43,6 +43,8 @@
         name: "{{ item }}"
         state: started
         enabled: true
+      environment:
+        SYSTEMCTL_SKIP_SYSV: "1"  # as the other tools: update-rc.d fails in the lab's image
       loop:
         - corosync
         - pacemaker
