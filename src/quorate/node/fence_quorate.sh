@@ -31,9 +31,16 @@ switch_off_at_once() {
             case $line in
                 *'ipmitool>'*) continue ;; # the command itself
                 'Chassis Power is off') is_off=true && echo exit && continue ;;
-                'Chassis Power is on') $is_switching && sleep 1 || continue ;;
+                'Chassis Power is on')
+                    $is_switching || continue # "off" is the next command
+                    sleep 1
+                    ;;
                 # The answer to "off". A BMC may report a wrong state right after the change.
-                *) ! $is_off && is_switching=true && sleep "$(value power_wait)" || continue ;;
+                *)
+                    $is_off && continue
+                    is_switching=true
+                    sleep "$(value power_wait)"
+                    ;;
             esac
             echo chassis power status
         done >&3

@@ -8,7 +8,7 @@ HAProxy sends it no clients before it has all data.
 
 A stop is graceful for clients, too. MariaDB itself would end their transactions at once. So the agent first tells
 HAProxy to send new connections to another server, and then closes each connection between two of its transactions.
-A pool that tests its connections before use replaces it without an error.
+So a pool that tests its connections before use can replace it.
 """
 
 import os
@@ -25,16 +25,16 @@ LEAVING = ocf.Parameter("leaving", "/run/quorate-galera-leaving", "The file that
 
 PATIENCE = 10
 """Seconds in which most servers start that wait for nothing."""
-NOTICED = 2
+REDIRECT = 2
 """Seconds for several checks of HAProxy. Pacemaker's other actions delay clients in this time."""
-DRAIN = 5
-"""Seconds in which transactions can end before a stop."""
+DRAIN = 7
+"""Seconds in which transactions can end before a stop, including `REDIRECT`."""
 
 CLIENTS = "information_schema.processlist WHERE host LIKE '%:%'"
 CLOSE_IDLE = f"""
 BEGIN NOT ATOMIC
-    DECLARE deadline DATETIME(3) DEFAULT SYSDATE(3) + INTERVAL {NOTICED + DRAIN} SECOND;
-    DECLARE pause DOUBLE DEFAULT {NOTICED};
+    DECLARE deadline DATETIME(3) DEFAULT SYSDATE(3) + INTERVAL {DRAIN} SECOND;
+    DECLARE pause DOUBLE DEFAULT {REDIRECT};
     DECLARE CONTINUE HANDLER FOR 1094 BEGIN END;
     WHILE SYSDATE(3) < deadline AND EXISTS (SELECT 1 FROM {CLIENTS}) DO
         DO SLEEP(pause);
@@ -61,7 +61,7 @@ the client may only have tested it. `innodb_trx` is only refreshed after 0.1 s w
 
 def start() -> int:
     """Starts the unit, and returns when the server is ready or after `PATIENCE`."""
-    stay()  # after an interrupted stop
+    accept_connections()  # after an interrupted stop
     if not mariadb.silence(mariadb.SOON):
         return ocf.SUCCESS
     try:
@@ -79,10 +79,10 @@ def stop() -> int:
     try:
         return mariadb.stop()
     finally:
-        stay()
+        accept_connections()
 
 
-def stay() -> None:
+def accept_connections() -> None:
     """Lets HAProxy send new connections to the server whenever it is healthy."""
     if os.path.exists(LEAVING.value):
         os.unlink(LEAVING.value)
@@ -96,7 +96,7 @@ def drain() -> str:
     try:
         open(LEAVING.value, "w").close()
         return subprocess.run(
-            client, input=CLOSE_IDLE, capture_output=True, text=True, timeout=2 * DRAIN
+            client, input=CLOSE_IDLE, capture_output=True, text=True, timeout=DRAIN + 3
         ).stderr.strip()
     except (OSError, subprocess.TimeoutExpired) as error:
         return str(error)
