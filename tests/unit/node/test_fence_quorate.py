@@ -43,6 +43,8 @@ class Server(Bmc):
     def power_off(self):
         with (folder / "requests").open("a") as log:
             log.write("off\\n")
+        while (folder / "slow").exists():
+            time.sleep(0.01)
         if not (folder / "broken").exists():
             self.off_at = time.monotonic() + 0.5
 
@@ -81,6 +83,7 @@ esac
         self.reachable = folder / "reachable"
         self.reachable.touch()
         self.broken = folder / "broken"
+        self.slow = folder / "slow"
         self.dead = folder / "dead"
         self.requests = folder / "requests"
         self.password = folder / "password"
@@ -130,8 +133,11 @@ def test_a_reboot_is_complete_as_soon_as_the_node_is_off(agent: Agent) -> None:
 def test_a_node_that_was_off_before_needs_no_time_to_switch(agent: Agent) -> None:
     agent.dead.touch()
     agent.is_on.touch()
+    agent.slow.touch()
     assert agent("reboot").returncode == 0
-    assert agent.requests.read_text().split() == ["status", "off"]
+    await_that(lambda: agent.requests.read_text().split() == ["status", "off"])
+    assert not agent.actions(), '"on" must not overtake "off"'
+    agent.slow.unlink()
     await_that(agent.switched_on.exists)
     assert agent.actions() == ["on"]
 
@@ -147,7 +153,7 @@ def test_without_an_answer_it_is_up_to_fence_ipmilan(agent: Agent) -> None:
 def test_a_node_that_stays_on_is_not_fenced(agent: Agent) -> None:
     agent.broken.touch()
     agent.status.write_text("6")
-    agent.script.write_text(agent.script.read_text().replace('"$(value power_timeout)"', "3"))
+    agent.script.write_text(agent.script.read_text().replace('"$power_timeout"', "3"))
     assert agent("reboot").returncode == 6
     assert agent.actions() == ["off"]
     assert agent.requests.read_text().split().count("status") > 1
