@@ -90,6 +90,8 @@ VARIABLES = {
     "tcp_keepalive_time": "10",
     "tcp_keepalive_interval": "5",
     "tcp_keepalive_probes": "2",
+    # For MyISAM, which no service uses. MariaDB prepares this cache at each start; by default it has 128 MiB.
+    "key_buffer_size": str(8 * 1024**2),
 }
 """Settings that a running server accepts. `quorate.converge.databases` sets them without a restart, and a file of their
 own has them for the next start."""
