@@ -60,6 +60,7 @@ rate() {
 }
 
 set_score() {
+    : >"$saved" # Pacemaker may kill this monitor after the change, before it has saved the new score
     if [ "$1" = 0 ]; then
         limited crm_attribute --promotion --lifetime reboot --quiet --delete
     else

@@ -137,6 +137,22 @@ def test_a_promoted_node_gets_the_score_of_a_primary_at_once(
     assert calls(tmp_path, "crm_attribute") == [SET.format(10), SET.format(10000)]
 
 
+def test_a_monitor_that_is_killed_after_a_change_leaves_no_wrong_score(
+    run: Agent, drbd: Callable[..., None], tmp_path: Path
+) -> None:
+    """Pacemaker kills a running monitor before a promotion. With a low score, the service would fail back."""
+    recorder = (tmp_path / "crm_attribute").read_text()
+    drbd(role="Secondary/Primary")
+    run("monitor")
+    drbd(role="Secondary/Unknown", disks="UpToDate/DUnknown")
+    script(tmp_path / "crm_attribute", "#!/bin/sh\nread -r _ _ _ agent _ </proc/$PPID/stat\nkill -KILL $agent\n")
+    assert run("monitor").returncode < 0
+    script(tmp_path / "crm_attribute", recorder)
+    drbd(role="Primary/Unknown", disks="UpToDate/Outdated")
+    run("monitor")
+    assert calls(tmp_path, "crm_attribute") == [SET.format(10000), SET.format(10000)]
+
+
 def test_a_score_that_could_not_be_set_is_no_failure_and_is_set_later(
     run: Agent, drbd: Callable[..., None], tmp_path: Path
 ) -> None:
