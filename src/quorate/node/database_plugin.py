@@ -4,8 +4,8 @@ It is a plugin for SQLAlchemy, which the services' units name in the parameters 
 other commands don't have it.
 
 A failed attempt to connect can always be repeated, because no statement has been sent. oslo.db tests a connection
-before each transaction and replaces it if it is broken. So the outage makes a request fail only if a transaction of it
-was in progress, or if the outage is longer than `PATIENCE`.
+before each transaction and replaces it if it is broken. A transaction in progress continues on the new connection
+(`transactions`). So a request fails only if that is impossible, or if the outage is longer than `PATIENCE`.
 """
 
 from __future__ import annotations
@@ -13,11 +13,17 @@ from __future__ import annotations
 import logging
 import time
 
+import pymysql
 from sqlalchemy import event
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
+    from collections.abc import Callable
     from typing import Any
+
+    from quorate.node import transactions
+else:
+    import quorate_transactions as transactions  # on a node, in the same folder
 
 PATIENCE = 30.0
 """Seconds in which attempts are repeated. HAProxy and uWSGI end a request after 60 s."""
@@ -51,14 +57,19 @@ class Plugin:
         event.listen(engine, "do_connect", connect)
 
 
-def connect(dialect: Any, _record: Any, arguments: tuple[Any, ...], options: dict[str, Any]) -> Any:
-    """A new connection. Raises the driver's error if the server rejects the client, or at last after `PATIENCE`."""
+def connect(_dialect: Any, _record: Any, arguments: tuple[Any, ...], options: dict[str, Any]) -> Any:
+    """A new connection."""
+    return transactions.Connection(patiently, *arguments, **options)
+
+
+def patiently(attempt: Callable[[], None]) -> None:
+    """Repeats an attempt to connect. Raises its error if the server rejects the client, or at last after `PATIENCE`."""
     begin = time.monotonic()
     waits = False
     while True:
         try:
-            return dialect.connect(*arguments, **options)
-        except dialect.dbapi.Error as error:
+            return attempt()
+        except pymysql.Error as error:
             if error.args[0] in REJECTED or time.monotonic() > begin + PATIENCE:
                 raise
             if not waits:

@@ -23,6 +23,7 @@ quorate = {MODULE}:Plugin
 
 
 FILES = (
+    File(f"{FOLDER}/quorate_transactions.py", (node.source("transactions"),)),
     File(f"{FOLDER}/{MODULE}.py", (node.source("database_plugin"),)),
     File(f"{PACKAGE}/METADATA", (METADATA,)),
     File(f"{PACKAGE}/entry_points.txt", (ENTRY_POINTS,)),

@@ -1,0 +1,100 @@
+"""Transactions of the real oslo.db with the plugin. A real MariaDB ends their connection, as in a failover."""
+
+import json
+import subprocess
+
+import pytest
+from tests import mariadb
+from tests.ports import free_port
+
+from quorate.services import database_plugin
+
+from .test_database_plugin import installed, pytestmark  # noqa: F401
+
+CLIENT = """
+import json, sys
+from oslo_db.sqlalchemy import engines
+
+engine = engines.create_engine(sys.argv[1], max_retries=0, mysql_sql_mode="ANSI", connection_parameters=sys.argv[2])
+other = engines.create_engine(sys.argv[1], max_retries=0).execution_options(isolation_level="AUTOCOMMIT").connect()
+found = []
+try:
+    with engine.connect() as connection, connection.begin():
+        for step in json.load(sys.stdin):
+            if step == "cut":
+                other.exec_driver_sql(f"KILL CONNECTION {connection.connection.thread_id()}")
+            elif step.startswith("other: "):
+                other.exec_driver_sql(step.removeprefix("other: "))
+            elif (result := connection.exec_driver_sql(step)).returns_rows:
+                found.append(result.scalar())
+except Exception as error:
+    found.append(type(error).__name__)
+print(json.dumps(found))
+"""
+READ, ADD = "SELECT n FROM counter", "UPDATE counter SET n = n + 1"
+FAILS = "DBConnectionError"
+
+
+@pytest.fixture(scope="module")
+def database():
+    port = free_port()
+    with mariadb.running(port=port) as server:
+        yield server, port
+
+
+@pytest.fixture
+def transact(database, installed):  # noqa: F811
+    """Runs steps as one transaction. Returns what it has read, its error, and the counter afterwards."""
+    server, port = database
+    server.ask("CREATE OR REPLACE DATABASE d; CREATE TABLE d.counter AS SELECT 0 AS n")
+
+    def run(*steps):
+        done = subprocess.run(
+            ["/usr/bin/python3", "-c", CLIENT, f"mysql+pymysql://root@127.0.0.1:{port}/d", database_plugin.PARAMETER],
+            env={"PYTHONPATH": str(installed)},
+            input=json.dumps(steps),
+            capture_output=True,
+            text=True,
+            timeout=120,
+            check=True,
+        )
+        return json.loads(done.stdout), int(*server.ask("SELECT n FROM d.counter"))
+
+    return run
+
+
+def test_a_transaction_continues_and_takes_effect_once(transact):
+    assert transact(READ, ADD, "cut", ADD, READ) == ([0, 2], 2)
+
+
+def test_it_fails_if_it_has_acted_on_data_that_has_changed(transact):
+    assert transact(READ, "cut", "other: UPDATE counter SET n = 10", ADD) == ([0, FAILS], 10)
+
+
+def test_a_commit_without_an_answer_is_not_repeated(transact):
+    assert transact(ADD, "cut") == ([FAILS], 0)
+
+
+def test_a_transaction_that_only_reads_needs_no_commit(transact):
+    assert transact(READ, "cut") == ([0], 0)
+
+
+def test_the_new_connection_has_the_settings_of_the_old_one(transact):
+    assert transact("cut", "SELECT LOCATE('ANSI', @@sql_mode) > 0") == ([1], 0)
+
+
+def test_a_transaction_is_repeated_only_once(transact):
+    assert transact(ADD, "cut", ADD, "cut", ADD) == ([FAILS], 0)
+
+
+@pytest.mark.parametrize("commits", ["COMMIT", "BEGIN", "CREATE TABLE more (n INT)"])
+def test_changes_that_another_statement_has_committed_are_not_repeated(transact, commits):
+    assert transact(ADD, commits, "cut", READ) == ([FAILS], 1)
+
+
+def test_the_loss_of_a_lock_of_the_session_is_not_hidden(transact):
+    assert transact("SELECT get_lock('a', 0)", "cut", ADD) == ([1, FAILS], 0)
+
+
+def test_a_large_transaction_is_not_kept(transact):
+    assert transact("SELECT seq FROM seq_1_to_5000", "cut", ADD) == ([1, FAILS], 0)
