@@ -276,3 +276,26 @@ def test_slow_downloads_take_nobody_else_s_images_away(openstack: Site, tmp_path
     assert readers.returncode == 0
     assert openstack.on(active, "systemctl", "show", "--property=MainPID", "glance-api.service") == process
     assert openstack.json("status")["ready"]
+
+
+FIRST_REQUESTS = """
+import concurrent.futures, sys, urllib.request, urllib.error
+
+def status(token):
+    request = urllib.request.Request("http://127.0.0.1:5000/v3/groups", headers={"X-Auth-Token": token})
+    try:
+        return urllib.request.urlopen(request, timeout=100).status
+    except urllib.error.HTTPError as error:
+        return error.code
+
+print(*concurrent.futures.ThreadPoolExecutor(24).map(status, sys.argv[1:] * 24))
+"""
+
+
+def test_a_new_keystone_permits_its_first_requests(openstack: Site) -> None:
+    """Threads that ask for the policy while another one loads it would find no rules, and refuse with a 403."""
+    token = stock_client(openstack, "token", "issue")["id"]
+    for action in ("--ban", "--clear"):
+        openstack.on("ctl3", "crm_resource", action, "--resource", "identity-api-clone", "--node", "ctl3")
+        openstack.on("ctl3", "crm_resource", "--wait")
+    assert set(openstack.on("ctl3", "python3", "-c", FIRST_REQUESTS, token).split()) == {"200"}

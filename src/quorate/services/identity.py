@@ -4,12 +4,13 @@ Its data is in SQL, and in keys that are the same on all nodes. `quorate.converg
 the catalogue.
 """
 
+from quorate import node
 from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
 from quorate.services.openstack import Program, Service
 from quorate.services.oslo import Own
 from quorate.services.own_settings import Default
-from quorate.services.parts import Endpoint, KeyRepository, Part
+from quorate.services.parts import Endpoint, File, KeyRepository, Part
 
 NAME = "identity"
 PORT = 5000
@@ -18,6 +19,8 @@ UNIT = "keystone.service"
 ADMIN = "admin"
 """The first user, and its project."""
 ADMIN_SECRET = "identity-admin"  # noqa: S105
+
+ENTRY = "/usr/lib/quorate/identity_api.py"
 
 TOKEN_KEYS = "identity-tokens"  # noqa: S105
 """The name of the key repository for tokens."""
@@ -90,7 +93,8 @@ def _service(identity: Api, cluster: Cluster) -> Service:
             # No program reads notifications, and they would fill a quorum queue.
             "oslo_messaging_notifications": {"driver": "noop"},
         },
-        programs=(Program("api", UNIT, "keystone", wsgi="/usr/bin/keystone-wsgi-public", port=PORT),),
+        programs=(Program("api", UNIT, "keystone", wsgi=ENTRY, port=PORT),),
+        files=(File(ENTRY, (node.source("identity_api"),), restarts=(UNIT,)),),
         schemas=(openstack.schema(NAME, "keystone", identity.on, migrate, "keystone", revisions),),
         keys=(
             KeyRepository(TOKEN_KEYS, TOKENS, "keystone:keystone", identity.on, max_keys=MAX_KEYS),
