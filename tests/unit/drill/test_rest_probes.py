@@ -3,6 +3,7 @@
 import asyncio
 import dataclasses
 import json
+import socket
 import stat
 import time
 from collections import Counter
@@ -169,6 +170,18 @@ def test_a_failure_before_the_write_means_refused(
     assert Outcome.UNKNOWN not in outcomes(record)
     assert sound(found)
     assert all(write.sent is None for write in record.writes if write.outcome is Outcome.REFUSED)
+
+
+def test_a_connection_without_an_answer_is_tried_again(certificates: tuple[Path, Path]) -> None:
+    """As while the address moves. Nothing was sent, so the request is refused in the end."""
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        client = rest.Rest(f"https://127.0.0.1:{silent.getsockname()[1]}", str(certificates[0]), 3.0, 0.2)
+        with pytest.raises(rest.Failed) as failed:
+            asyncio.run(client.ask("POST", "/v3/groups", 201))
+        assert failed.value.outcome is Outcome.REFUSED
+        silent.setblocking(False)
+        for _ in range(2):
+            silent.accept()[0].close()
 
 
 @pytest.mark.parametrize("name", SERVICES)

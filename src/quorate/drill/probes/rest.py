@@ -7,6 +7,7 @@ front's certificate is verified. Proxy settings in the environment are ignored.
 import asyncio
 import contextlib
 import ssl
+import time
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
@@ -23,7 +24,8 @@ if TYPE_CHECKING:
     from quorate.drill.clients.probe import ProbeContext
 
 CONNECT_TIMEOUT = 1.0
-"""Seconds to establish TCP and TLS. No host answers while an address moves."""
+"""Seconds to establish TCP and TLS. No host answers while an address moves. A client then tries again until its
+time-out, as the kernel does for OpenStack's own clients. That would wait longer and longer between the attempts."""
 TIMEOUT = 60.0
 """Seconds that a client waits for a response, or for its next part, as long as the front waits for a service."""
 DRILL_TIMEOUT = 120.0
@@ -90,7 +92,7 @@ class Rest:
     def __init__(
         self, url: str, authority: str, timeout: float = TIMEOUT, connect_timeout: float = CONNECT_TIMEOUT
     ) -> None:
-        self.url = url
+        self.url, self._timeout = url, timeout
         self._client = httpx.AsyncClient(
             verify=ssl.create_default_context(cafile=authority),
             timeout=httpx.Timeout(timeout, connect=connect_timeout),
@@ -106,7 +108,7 @@ class Rest:
         """
         headers = {**more.pop("headers", {}), **({TOKEN_HEADER: token} if token else {})}
         try:
-            response = await self._client.request(method, f"{self.url}{path}", headers=headers, **more)
+            response = await self._send(method, path, headers=headers, **more)
         except NOT_SENT as error:
             raise Failed(Outcome.REFUSED, f"{method} {path} was not sent: {error!r}") from error
         except httpx.HTTPError as error:
@@ -117,6 +119,15 @@ class Rest:
             outcome = Outcome.REFUSED if refused else Outcome.UNKNOWN
             raise Failed(outcome, f"{method} {path}: {status} {response.text[:200]}", status)
         return response
+
+    async def _send(self, method: str, path: str, **more: Any) -> httpx.Response:
+        deadline = time.monotonic() + self._timeout
+        while True:
+            try:
+                return await self._client.request(method, f"{self.url}{path}", **more)
+            except httpx.ConnectTimeout:
+                if time.monotonic() > deadline:
+                    raise
 
     async def pages(self, path: str, key: str, token: str) -> AsyncIterator[dict[str, Any]]:
         """All items of a list with several pages. `next` is a path in Glance and a URL in Keystone."""
