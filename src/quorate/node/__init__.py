@@ -13,6 +13,7 @@ links.sh        its monitor
 address.sh      a floating address
 filesystem.sh   the file system on a replicated volume
 drbd.sh         a replica of a volume; runs ocf:linbit:drbd where that has work to do
+drain.sh        lets a server's requests end before planned work unmounts its volume
 ocf             the common part of the agents in Python: metadata, parameters, exit codes, systemd units
 
 Other installed programs:
@@ -23,6 +24,9 @@ galera_start    starts MariaDB in a Galera cluster, or begins the cluster with t
 galera_state    tells HAProxy and the other nodes the state of this node's MariaDB
 broker_failover lets OpenStack's services leave a broker whose host is off
 database_plugin lets OpenStack's services wait for the database
+transactions    its part that continues a transaction after a failover
+hold_requests.lua
+                lets requests wait in HAProxy while their only server moves
 compute_api     Nova's APIs, loaded once for all their processes
 compute_workers Nova's conductor and scheduler, loaded once for both
 lost_builds     gives servers whose creation was interrupted the state ERROR
@@ -30,6 +34,7 @@ compute_node    nova-compute, which waits until Placement and Identity have a se
 hang_timer      ends a conductor, scheduler or engine that hangs
 watchdog        ends suspended processes of OVN, Open vSwitch and the hypervisor
 shared_memory   lets the processes of an API share the memory of the loaded program
+identity_api    Keystone, with its policy loaded before the first request
 image_api       Glance, which is active only on the node with its volume
 network_api     Neutron's API, loaded once for all its processes
 network_workers Neutron's other programs, loaded once for all of them

@@ -6,16 +6,21 @@
 # - A start runs no fsck(8): the mount replays the journal.
 # - A stop unmounts the device wherever it is mounted on this node. Until that succeeds, the processes that use it get
 #   SIGTERM, and after five seconds SIGKILL. Pacemaker fences the node if the stop exceeds its time-out.
+# - If the resource has a program in /usr/lib/quorate/before-stop, a stop runs that first. Its argument is the name of a
+#   file that it may create, and that the stop removes at its end.
 
 device=$OCF_RESKEY_device
 directory=$OCF_RESKEY_directory
 type=$OCF_RESKEY_fstype
 options=${OCF_RESKEY_options:-defaults}
+before_stop=/usr/lib/quorate/before-stop/$OCF_RESOURCE_INSTANCE
+leaving=/run/quorate-leaving-$OCF_RESOURCE_INSTANCE
 
 SUCCESS=0 ERR_GENERIC=1 ERR_UNIMPLEMENTED=3 ERR_INSTALLED=5 ERR_CONFIGURED=6 NOT_RUNNING=7
 
 start() {
     validate
+    [ ! -e "$leaving" ] || rm "$leaving" # of an interrupted stop
     is_mounted --mountpoint "$directory" && return
     [ -d "$directory" ] || mkdir --parents "$directory" || fail "$directory can't be created"
     why=$(mount --types "$type" --options "$options" "$device" "$directory" 2>&1) || fail "$why"
@@ -23,6 +28,7 @@ start() {
 
 stop() {
     since='' signal=TERM
+    [ ! -x "$before_stop" ] || ! is_mounted || "$before_stop" "$leaving"
     while is_mounted; do
         why=$(umount --all-targets --recursive "$device" 2>&1) && continue
         now=$(date +%s)
@@ -32,6 +38,7 @@ stop() {
         fuser --kill -$signal --ismountpoint --mount "$directory" >/dev/null 2>&1
         sleep 0.2
     done
+    [ ! -e "$leaving" ] || rm "$leaving"
 }
 
 monitor() {

@@ -8,6 +8,8 @@ No image can be written to the folder under the mount point. Glance gets a reque
 the store is unmounted during a request, the folder under it belongs to root, and Glance has no permission to write
 there.
 
+Before a planned move, health checks get the status 404, so that the running requests can end (`drain.sh`).
+
 Glance checks only once whether it can write to its store, and remembers the result (`configure` in glance_store). So
 each process opens the stores again with the first request after they have been mounted.
 """
@@ -22,6 +24,8 @@ from typing import Any
 
 STORE = os.environ.get("QUORATE_IMAGE_STORE", "")
 """The mount point."""
+LEAVING = "/run/quorate-leaving-image-filesystem"
+"""The agent of the file system has this file during a planned stop."""
 PATIENCE = 60.0
 """Seconds that an upload may stand still, as `socket-timeout` in uWSGI's configuration."""
 
@@ -60,6 +64,9 @@ def application(environ: dict[str, Any], start_response: Callable[..., Any]) -> 
         answer = b"The image store is not mounted on this node.\n"
         start_response("503 Service Unavailable", [("Content-Type", "text/plain"), ("Retry-After", "2")])
         return [answer]
+    if environ.get("PATH_INFO") == "/healthcheck" and "HTTP_X_FORWARDED_PROTO" in environ and os.path.exists(LEAVING):
+        start_response("404 Not Found", [("Content-Type", "text/plain")])  # for HAProxy, not for Pacemaker's monitor
+        return [b"The image store is about to leave this node.\n"]
     return serve(environ, start_response)
 
 

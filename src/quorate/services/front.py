@@ -15,6 +15,9 @@ The effect of a failed server on clients:
                          two checks have timed out, 9 s at most, then fail. HAProxy doesn't repeat them, because it
                          can't know whether they were executed. The client decides.
     all threads are busy a delay of `timeout queue` at most. That is usual while services wait for the database.
+    active server moves  a delay until it is active on another node (`node/hold_requests.lua`). For planned work,
+                         running requests end first (`node/drain.sh`). After a failure, those fail that arrive before
+                         HAProxy has noticed it.
 
 On slow nodes (`slow_nodes`) checks are less frequent and wait longer. They would keep an idle node busy, and cut off
 the requests of a busy one.
@@ -27,6 +30,7 @@ answer every request.
 from collections.abc import Mapping
 from ipaddress import IPv4Interface
 
+from quorate import node
 from quorate.cluster.model import Cluster, Use
 from quorate.services.agents import UNIT_SECTION, agent_files, restart_once
 from quorate.services.floating_address import floating_address
@@ -60,6 +64,7 @@ CONFIGURATION = "/etc/quorate/haproxy.cfg"
 CERTIFICATE = "/etc/quorate/tls/front.pem"
 INTERNAL_CA = "/etc/quorate/tls/internal-ca.pem"
 """The CA of MariaDB and the API servers."""
+HOLD = "/usr/lib/quorate/hold_requests.lua"
 STATISTICS_PORT = 8404
 HEALTH = "/healthz"
 
@@ -132,10 +137,15 @@ def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections:
     )
     return (
         *(certificates if backends else ()),
+        *((File(HOLD, (node.source("hold_requests.lua"),), restarts=(UNIT,)),) if _any_moves(backends) else ()),
         File(CONFIGURATION, (configuration(host, cluster, backends, sections),), restarts=(UNIT,)),
         File(f"/etc/systemd/system/{UNIT}.d/quorate.conf", (DROP_IN,)),
         *agent_files("openstack-api"),
     )
+
+
+def _any_moves(backends: tuple[Backend, ...]) -> bool:
+    return any(backend.moves for backend in backends)
 
 
 def _listeners(host: str, cluster: Cluster, backends: tuple[Backend, ...]) -> tuple[Listener, ...]:
@@ -156,7 +166,8 @@ def configuration(host: str, cluster: Cluster, backends: tuple[Backend, ...], se
     services = "".join(_backend(backend, cluster) for backend in backends)
     services += "".join((OTHER_PROTOCOLS, *sections)) if sections else ""
     most = CONNECTIONS * len(backends) + SECTION_CONNECTIONS * len(sections) + RESERVED_CONNECTIONS
-    return f"{_general(most)}{_defaults(cluster)}{_statistics(host, cluster)}{services}"
+    scripts = f"    lua-load-per-thread {HOLD}\n" if _any_moves(backends) else ""
+    return f"{_general(most)}{scripts}{_defaults(cluster)}{_statistics(host, cluster)}{services}"
 
 
 CONNECTIONS = 1000
@@ -261,6 +272,7 @@ def _backend(backend: Backend, cluster: Cluster) -> str:
     limit = f" maxconn {backend.max_requests}" if backend.max_requests else ""
     tls = f" ssl verify required ca-file {INTERNAL_CA} verifyhost {backend.certificate}"
     interval = f" inter {stretched(2, cluster, 5)}s" if backend.moves else ""
+    hold = f"    http-request lua.hold {request_limit(cluster) * 3 // 4} if {{ nbsrv eq 0 }}\n" if backend.moves else ""
     track = f" no-check observe none track {backend.console_of}/{{}}" if backend.console_of else ""
     servers = "".join(
         f"    server {host} {address}{track.format(host)}{interval}{limit}{tls}{CUT_OFF}\n"
@@ -280,12 +292,14 @@ frontend {backend.name}
 {CONSOLE_FRONTEND if backend.console_of else ""}    default_backend {backend.name}
 
 backend {backend.name}
-{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
+{hold}{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
 
 
 def _check(backend: Backend, cluster: Cluster) -> str:
     statuses = ",".join(map(str, backend.healthy))
+    drain = "    http-check disable-on-404\n" if backend.moves else ""
     return f"""\
+{drain}\
     # Asked as by a client: some services answer 400 to a host that they don't know.
     option httpchk
     http-check send meth GET uri {backend.check} ver HTTP/1.1 hdr Host {cluster.front.ip}:{backend.port} \

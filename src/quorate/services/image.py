@@ -45,6 +45,7 @@ PORT = 9292
 MOUNT = "/var/lib/quorate/image"
 """The mount point of a file system store. The folder itself belongs to root, so Glance can't write there unmounted."""
 ENTRY = "/usr/lib/quorate/image_api.py"
+DRAIN, BEFORE_STOP = "/usr/lib/quorate/drain", "/usr/lib/quorate/before-stop"
 TRANSFERS = 64
 """Uploads and downloads at a time in each process. One may take minutes, and waits for nearly all of that."""
 
@@ -105,7 +106,7 @@ def blueprint(image: Image, cluster: Cluster) -> Part:
             # HAProxy connects to Glance on the nodes' own network.
             where = placement(NAME, cluster.networks_for(Use.SSH)[0], f"{NAME}-api", cluster)
             when = database.promote_after_database(NAME, cluster)
-            storage = join([replicated_filesystem(data, cluster), Part(constraints=(*where, *when))])
+            storage = join([replicated_filesystem(data, cluster), Part(constraints=(*where, *when)), _drain(image)])
             service = replace(
                 service,
                 active_resource=filesystem_id(NAME),
@@ -138,6 +139,15 @@ def volume(image: Image, cluster: Cluster) -> Volume:
         owner="glance:glance",
         mount_options="noatime,sync",
     )
+
+
+def _drain(image: Image) -> Part:
+    """Lets requests end before planned work moves the volume."""
+    files = (
+        File(DRAIN, (node.source("drain.sh"),), mode=0o755),
+        File(f"{BEFORE_STOP}/{filesystem_id(NAME)}", (f'#!/bin/sh\nexec {DRAIN} {PORT} "$1"\n',), mode=0o755),
+    )
+    return Part(files=dict.fromkeys(image.on, files))
 
 
 def _shared_filesystem(image: Image, cluster: Cluster) -> Part:

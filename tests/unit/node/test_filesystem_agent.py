@@ -19,6 +19,7 @@ from .agents import (
     describes_itself,
     installed_script,
     needs_root,
+    script,
 )
 
 
@@ -77,7 +78,7 @@ def agent(device: str, node: Node, tmp_path: Path) -> Agent:
     agent = installed_script(
         tmp_path,
         "filesystem",
-        {},
+        {"/usr/lib/quorate/before-stop/": f"{tmp_path}/before-stop", "/run/quorate-leaving-": f"{tmp_path}/leaving"},
         OCF_RESKEY_device=device,
         OCF_RESKEY_directory=str(tmp_path / "new/data"),
         OCF_RESKEY_fstype="ext4",
@@ -98,6 +99,19 @@ def test_from_stopped_to_running_and_back(agent: Agent, device: str, node: Node,
         assert agent("stop").returncode == SUCCESS
         assert node.mounts(device) == []
     assert agent("monitor").returncode == NOT_RUNNING
+
+
+@needs_root
+def test_a_stop_runs_the_resources_program_first_and_ignores_its_failure(
+    agent: Agent, device: str, node: Node, tmp_path: Path
+) -> None:
+    script(tmp_path / "before-stop", f'#!/bin/sh\ntouch "$1"\nfindmnt -no FSTYPE {device} >>{tmp_path}/seen\nexit 1\n')
+    agent("start")
+    for _ in range(2):
+        assert agent("stop").returncode == SUCCESS
+    assert (tmp_path / "seen").read_text() == "ext4\n"
+    assert not (tmp_path / "leaving").exists()
+    assert node.mounts(device) == []
 
 
 @needs_root

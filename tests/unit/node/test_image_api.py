@@ -44,13 +44,13 @@ def entry(monkeypatch: pytest.MonkeyPatch, glance: Glance) -> ModuleType:
     return importlib.import_module("quorate.node.image_api")
 
 
-def ask(entry: ModuleType) -> tuple[str, bytes]:
+def ask(entry: ModuleType, **environ: str) -> tuple[str, bytes]:
     said = SimpleNamespace(status="")
 
     def start(status: str, _headers: Any) -> None:
         said.status = status
 
-    body = b"".join(entry.application({}, start))
+    body = b"".join(entry.application(environ, start))
     return said.status, body
 
 
@@ -72,6 +72,16 @@ def test_a_store_is_opened_again_after_it_was_unmounted(
     monkeypatch.setattr(entry, "STORE", MOUNTED)
     assert ask(entry)[0] == "200 OK"
     assert glance.opened == 2
+
+
+def test_before_a_planned_move_only_the_balancers_check_fails(entry, monkeypatch, tmp_path):
+    monkeypatch.setattr(entry, "LEAVING", str(tmp_path / "leaving"))
+    balancer = {"HTTP_X_FORWARDED_PROTO": "https"}
+    assert ask(entry, PATH_INFO="/healthcheck", **balancer)[0] == "200 OK"
+    (tmp_path / "leaving").touch()
+    assert ask(entry, PATH_INFO="/healthcheck", **balancer)[0] == "404 Not Found"
+    assert ask(entry, PATH_INFO="/healthcheck")[0] == "200 OK"
+    assert ask(entry, PATH_INFO="/v2/images", **balancer)[0] == "200 OK"
 
 
 def test_a_store_elsewhere_needs_no_mount(entry: ModuleType, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,6 +1,7 @@
 """HAProxy with our configuration, and small API servers behind it."""
 
 import contextlib
+import dataclasses
 import re
 import socket
 import ssl
@@ -15,6 +16,7 @@ from typing import Protocol
 from tests.ports import free_port
 from tests.waiting import await_that
 
+from quorate import node
 from quorate.cluster.model import Cluster
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
@@ -109,6 +111,7 @@ class Balancer:
         max_requests: int | None = None,
         plain: tuple[Server, ...] = (),
         certificate: str = "identity",
+        hold: int = 0,
     ) -> None:
         authority = Authority(folder / "tls", {"front": Names((IPv4Address("127.0.0.1"),))}, datetime.now(UTC))
         authority.settle()
@@ -116,7 +119,9 @@ class Balancer:
         self.port, self._statistics = free_port(), free_port()
         addresses = {f"s{number}": server.address for number, server in enumerate(servers)}
         balanced = Backend("identity", self.port, addresses, certificate, "/healthcheck", max_requests=max_requests)
-        text = front.configuration("ctl1", cluster, (balanced,))
+        text = front.configuration("ctl1", cluster, (dataclasses.replace(balanced, moves=bool(hold)),))
+        (folder / "hold.lua").write_text(node.source("hold_requests.lua"))
+        text = text.replace(front.HOLD, str(folder / "hold.lua")).replace("lua.hold 45 ", f"lua.hold {hold} ")
         text = re.sub(r"(?m)^    (log /dev/log|chroot|user|group) .*\n", "", text)
         text = plain_servers.add(text, {server.address for server in plain})
         text = text.replace(front.CERTIFICATE, str(folder / "tls/front.pem"))

@@ -101,6 +101,28 @@ def test_servers_change_to_tls_one_after_another_and_no_request_fails(cluster: C
 
 
 @needs_haproxy
+def test_a_request_waits_for_a_server_that_moves_and_is_delivered_once(cluster: Cluster, tmp_path: Path) -> None:
+    server = Server()
+    with contextlib.closing(Balancer(tmp_path, cluster, [server], hold=45)) as balancer:
+        server.close()
+        await_that(lambda: balancer.status("s0") == "DOWN")
+        with balancer.connect() as connection:
+            connection.sendall(b"POST /v2 HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
+            with contextlib.closing(Server(port=int(server.address.partition(":")[2]))) as moved:
+                assert b" 200 " in connection.recv(65536)
+    assert len(moved.requests) == 1
+
+
+@needs_haproxy
+def test_requests_are_refused_if_the_server_stays_away(cluster: Cluster, tmp_path: Path) -> None:
+    server = Server()
+    with contextlib.closing(Balancer(tmp_path, cluster, [server], hold=2)) as balancer:
+        server.close()
+        await_that(lambda: balancer.status("s0") == "DOWN")
+        assert all(b" 503 " in balancer.ask() for _ in range(100)), "only the first one waits"
+
+
+@needs_haproxy
 def test_a_killed_server_costs_no_request(cluster: Cluster, tmp_path: Path, servers: list[Server]) -> None:
     with contextlib.closing(Balancer(tmp_path, cluster, servers)) as balancer:
         assert all(b" 200 " in balancer.ask() for _ in range(4))
