@@ -6,9 +6,11 @@ reaches the server alone, as a crash or the kernel's OOM killer would do, and no
 
 import contextlib
 import dataclasses
+import json
 from collections.abc import Awaitable, Callable
 
 from bench.failover.configuration import Configuration
+from bench.shared.client import NAME
 from bench.shared.place import Place
 
 from quorate.cli import drill_tools
@@ -49,6 +51,22 @@ async def _resume(tools: Tools, target: Target) -> None:
         await _send("SIGCONT")(tools, target)
 
 
+def _constrain(action: str) -> Callable[[Tools, Target], Awaitable[None]]:
+    async def constrain(tools: Tools, target: Target) -> None:
+        assert tools.commands
+        (node,), (server,) = target.nodes, target.resources
+        await tools.commands.run(node, "crm_resource", action, "--resource", server, "--node", node)
+
+    return constrain
+
+
+MOVED = Fault(
+    name="move",
+    needs=("commands",),
+    description="MariaDB is banned from {target}",
+    inject=_constrain("--ban"),
+    heal=_constrain("--clear"),
+)
 KILLED = Fault(
     name="mariadb-killed",
     needs=("processes",),
@@ -69,15 +87,19 @@ FROZEN = Fault(
 
 FAULTS: dict[str, Callable[[Configuration], Fault]] = {
     "haproxy-killed": lambda _: BALANCER_KILLED,
+    "move": lambda _: MOVED,
     "switch-over": lambda configuration: configuration.planned,
     "mariadb-killed": lambda _: KILLED,
     "mariadb-frozen": lambda _: FROZEN,
     "power-cut": lambda _: POWER_LOSS,
     "active-isolated": lambda _: DRILL_FAULTS["partition"],
     "address-power-cut": lambda _: POWER_LOSS,
+    "api-power-cut": lambda _: POWER_LOSS,
+    "leader-power-cut": lambda _: POWER_LOSS,
 }
 """In the order in which they are injected: the last ones are the most likely to need an operator, and so a new lab."""
 TITLES = {
+    "move": "planned move of the database; both replicas stay connected",
     "switch-over": "planned work on the active node",
     "mariadb-killed": "SIGKILL to the active MariaDB",
     "mariadb-frozen": "SIGSTOP to the active MariaDB",
@@ -85,21 +107,53 @@ TITLES = {
     "active-isolated": "no traffic between the active node and the others; clients reach both sides",
     "haproxy-killed": "SIGKILL to HAProxy on the node with the address",
     "address-power-cut": "power cut of the node with the address",
+    "api-power-cut": "power cut of the node with the API address; each write needs a new token",
+    "leader-power-cut": "power cut of the node with the leader of a quorum queue",
 }
-NODE_LOST = ("power-cut", "active-isolated", "address-power-cut")
+NODE_LOST = ("power-cut", "active-isolated", "address-power-cut", "api-power-cut", "leader-power-cut")
 """The faults after which the others continue without a node."""
 AT_ADDRESS = ("haproxy-killed", "address-power-cut")
 """The faults of the node with the address, instead of the active one."""
+OTHER_SERVICES = {"api-power-cut": "identity", "leader-power-cut": "messaging"}
+"""By fault: the service whose clients are measured, if that isn't the database."""
 
 
 def applies(configuration: Configuration, fault: str) -> bool:
     """Whether a configuration can have a fault. With DRBD there is no HAProxy, and the active node has the address."""
-    return fault not in AT_ADDRESS or configuration.counterpart == "quorate-galera"
+    if fault == MOVED.name:
+        return configuration.counterpart == "quorate-drbd"
+    if fault in AT_ADDRESS:
+        return configuration.counterpart == "quorate-galera"
+    return (fault in OTHER_SERVICES) == configuration.counterpart.endswith("-api")
 
 
-async def with_address(place: Place) -> str:
-    """The node with the database's address. Raises HostError."""
-    nodes, address = tuple(place.site.cluster.nodes), str(place.site.design.services["database"].address)
+def service(fault: str) -> str:
+    """The service whose clients are measured."""
+    return OTHER_SERVICES.get(fault, "database")
+
+
+async def node_for(fault: str, configuration: Configuration, place: Place) -> str:
+    """The node that gets a fault now. Raises HostError."""
+    if service(fault) == "messaging":
+        return await _with_leader(place)
+    if service(fault) == "identity" or fault in AT_ADDRESS:
+        return await _with_address(place, service(fault))
+    return await configuration.active(place)
+
+
+async def _with_leader(place: Place) -> str:
+    """The node with the leader of the client's queue."""
+    nodes = tuple(place.site.cluster.nodes)
+    (answer,) = await place.run(nodes[:1], "rabbitmqctl", "list_queues", "name", "leader", "--formatter=json")
+    for queue in json.loads(answer.stdout):
+        if queue["name"] == NAME and (node := queue["leader"].partition("@")[2]) in nodes:
+            return str(node)
+    raise HostError(f"the queue {NAME} has no leader on a known node: {answer.stdout}")
+
+
+async def _with_address(place: Place, name: str) -> str:
+    """The node with a service's address."""
+    nodes, address = tuple(place.site.cluster.nodes), str(place.site.design.services[name].address)
     for node, answer in zip(
         nodes, await place.run(nodes, "ip", "-brief", "address", "show", "to", address), strict=True
     ):

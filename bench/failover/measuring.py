@@ -1,4 +1,4 @@
-"""One fault under load: 100 transactions a second, with the open-loop client of drills.
+"""One fault under load, with the open-loop client of drills: for the database, 100 transactions a second.
 
 A fault lasts until clients are served again, and at least as long as in a drill: some configurations react late, and
 interrupt clients that had been served again. Then the fault is healed: the power is on, the links work, the process
@@ -7,6 +7,9 @@ runs.
 The load goes on until everything is redundant again, because the return of a node may cause an outage, too. But it ends
 after `RETURN_LIMIT`. With DRBD's defaults a resynchronisation takes a quarter of an hour beside it, as a volume in use
 leaves only 250 KiB/s.
+
+A short trial measures the failover alone, in a third of the time: the fault lasts at least `SHORT`, and the load ends
+with it.
 """
 
 import asyncio
@@ -19,18 +22,18 @@ from pathlib import Path
 
 from bench.failover import faults
 from bench.failover.configuration import Configuration
-from bench.failover.trials import Trial
-from bench.shared.client import READ_LIMIT, SERVICE, client
+from bench.failover.trials import Injection, Trial
+from bench.shared.client import READ_LIMIT, client
 from bench.shared.place import Place
 from bench.shared.results import name
 from bench.shared.waiting import settled
 
 from quorate.drill.audit import journals, phases
 from quorate.drill.clients import ledger, outage, probing
+from quorate.drill.clients.probe import Probe
 from quorate.drill.clients.record import Record
 from quorate.drill.faults.fault import DURATION
 from quorate.drill.faults.targets import Target
-from quorate.drill.probes.sql import Sql
 from quorate.drill.run import diagnostics
 from quorate.drill.run.breaking import START_LIMIT, STEADY
 from quorate.drill.spec import REPAIR_LIMIT
@@ -40,6 +43,8 @@ from quorate.progress import Progress
 
 RETURN_LIMIT = 90.0
 """Seconds after the end of a fault in which the load still runs. A node starts and joins the cluster in half of it."""
+SHORT = 10.0
+"""Seconds. A lost node is fenced in this time, also if clients are served again before."""
 
 
 @dataclass(frozen=True)
@@ -57,31 +62,32 @@ class Observed:
 
 
 async def measure(
-    place: Place, configuration: Configuration, key: tuple[int, str, str], folder: Path, progress: Progress
+    place: Place, configuration: Configuration, key: tuple[int, str, Injection], folder: Path, progress: Progress
 ) -> Trial:
     """Injects a fault and returns what was measured.
 
     Args:
         place: a lab in which nothing is missing.
         configuration: the configuration of this lab.
-        key: the number of the round, and the names of the configuration and of the fault.
+        key: the number of the round, the name of the configuration, and the fault.
         folder: gets a folder with the clients' record, and with diagnostics of a cluster that didn't recover.
         progress: shows the phases.
 
     Raises:
         QuorateError: the load didn't start, or the fault couldn't be injected.
     """
-    records = folder / "records" / name(*key)
+    round_, title, injection = key
+    records = folder / "records" / name(round_, title, injection.name)
     shutil.rmtree(records, ignore_errors=True)  # of an interrupted run
     records.mkdir(parents=True)
     began = time.time()
-    async with client(place, partial(configuration.active, place), records) as probe:
-        observed = await _observe(place, configuration, key[2], probe, records, progress)
+    async with client(place, partial(configuration.active, place), records, faults.service(injection.fault)) as probe:
+        observed = await _observe(place, configuration, injection, probe, records, progress)
         with progress.phase("Everything redundant again, without load") as say:
             missing = await settled(partial(configuration.missing, place), REPAIR_LIMIT, say)
         with progress.phase("Looking for lost writes, and for the phases of the recovery"):
             lost = await _lost(probe, observed.record)
-            found = await _phases(place, configuration, observed, lost_node=key[2] in faults.NODE_LOST)
+            found = await _phases(place, configuration, observed, lost_node=injection.fault in faults.NODE_LOST)
     if missing:
         await diagnostics.collect(place.hosts, place.site.design, records, began)
     else:
@@ -90,7 +96,9 @@ async def measure(
     if seen.outage is None:
         raise QuorateError("no write was acknowledged before the fault", where=str(records))
     return Trial(
-        *key,
+        round_,
+        title,
+        injection.fault,
         node=observed.target.nodes[0],
         outage=round(seen.outage.downtime, 3),
         precision=round(seen.outage.precision, 3),
@@ -101,27 +109,32 @@ async def measure(
         lost=lost,
         phases=found,
         missing=tuple(missing),
+        number=injection.number,
+        short=injection.short,
+        cut_off=seen.outcomes["unknown"],
     )
 
 
 async def _observe(
-    place: Place, configuration: Configuration, name_: str, probe: Sql, records: Path, progress: Progress
+    place: Place, configuration: Configuration, injection: Injection, probe: Probe, records: Path, progress: Progress
 ) -> Observed:
     """Injects and heals a fault under load."""
-    tools, fault = faults.tools(place), faults.FAULTS[name_](configuration)
-    async with probing.running(SERVICE, probe.module, probe.config(probe.rate_alone), records) as load:
+    tools, fault = faults.tools(place), faults.FAULTS[injection.fault](configuration)
+    service = faults.service(injection.fault)
+    target = faults.target(configuration, place, await faults.node_for(injection.fault, configuration, place))
+    async with probing.running(service, probe.module, probe.config(probe.rate_alone), records) as load:
         with progress.phase("Starting the load"):
             if not await load.steady(STEADY, time.time(), START_LIMIT):
                 raise QuorateError(f"no reliable answers before the fault: {load.last_error()}")
-            find = faults.with_address if name_ in faults.AT_ADDRESS else configuration.active
-            target = faults.target(configuration, place, await find(place))
         try:
-            with progress.phase(fault.description.format(target=target, service=SERVICE)) as say:
+            with progress.phase(fault.description.format(target=target, service=service)) as say:
                 injected = time.time()
                 await fault.inject(tools, target)
-                await asyncio.sleep(DURATION)
+                await asyncio.sleep(SHORT if injection.short else DURATION)
                 if not (unaided := await load.steady(STEADY, injected, REPAIR_LIMIT)):
                     say(f"clients are not served within {time.time() - injected:.0f} s")
+            if injection.short and unaided:
+                return Observed(target, injected, time.time(), unaided, await load.stop())
         finally:
             await fault.heal(tools, target)
         with progress.phase("Everything redundant again, under load") as say, contextlib.suppress(TimeoutError):
@@ -132,7 +145,7 @@ async def _observe(
         return Observed(target, injected, time.time(), unaided, record)
 
 
-async def _lost(probe: Sql, record: Record) -> int | None:
+async def _lost(probe: Probe, record: Record) -> int | None:
     """The number of acknowledged writes that are missing; None if no active node answers."""
     found: list[int] = []
 

@@ -33,6 +33,8 @@ class Summary:
     longest: Seconds
     lost: int | None
     """Of all trials together; None if one of them couldn't be checked."""
+    cut_off: float | None
+    """The median of the operations without a clear answer; None if no trial has counted them."""
     unaided: int
     """The number of trials without any need for an operator: clients were served again before the fault was healed, and
     everything was redundant again afterwards."""
@@ -44,6 +46,7 @@ def summarize(trials: Sequence[Trial]) -> Summary:
     """Combines trials of one configuration and fault. There must be at least one."""
     times = sorted((outage(trial) for trial in trials), key=lambda each: (each.at_least, each.value))
     lost = [trial.lost for trial in trials]
+    cut_off = [trial.cut_off for trial in trials if trial.cut_off is not None]
     known: dict[str, list[float]] = {}
     for trial in trials:
         for name, seconds in trial.phases.items():
@@ -56,6 +59,7 @@ def summarize(trials: Sequence[Trial]) -> Summary:
         median=median(times),
         longest=times[-1],
         lost=None if None in lost else sum(each for each in lost if each is not None),
+        cut_off=statistics.median(cut_off) if cut_off else None,
         unaided=sum(trial.unaided and trial.recovered for trial in trials),
         phases={name: statistics.median(found) for name, found in known.items()},
     )

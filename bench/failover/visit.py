@@ -3,7 +3,7 @@
 After a fault from which a configuration doesn't recover without an operator, the visit ends, and the next fault gets a
 new lab (`bench.shared.rounds`).
 
-All configurations use the same image, which has the packages of all of them. So it is built only once.
+All configurations of a database alone use the same image, which has the packages of all of them.
 """
 
 import asyncio
@@ -14,6 +14,7 @@ from pathlib import Path
 from bench.failover.configuration import Configuration
 from bench.failover.configurations import CONFIGURATIONS
 from bench.failover.measuring import measure
+from bench.failover.trials import Injection
 from bench.shared import labs, results, rounds
 from bench.shared.place import Place
 
@@ -29,9 +30,12 @@ def open_site(folder: Path, name: str) -> Site:
 
 
 def specification(folder: Path, site: Site) -> LabSpec:
-    """The lab of a site, with the packages of all configurations in its image."""
+    """The lab of a site, with the packages of all comparable configurations in its image."""
+    if "identity" in site.design.services:
+        return spec_of(site)
+    alike = [each for name in CONFIGURATIONS if "identity" not in (each := open_site(folder, name)).design.services]
     packages = {package for each in CONFIGURATIONS.values() for package in each.packages}
-    packages |= {package for name in CONFIGURATIONS for package in spec_of(open_site(folder, name)).packages}
+    packages |= {package for each in alike for package in spec_of(each).packages}
     return spec_of(site).model_copy(update={"packages": tuple(sorted(packages))})
 
 
@@ -59,7 +63,7 @@ async def _inject(
         for fault in faults:
             print(f"\nRound {round_}: {fault} on {name}", flush=True)
             place = Place(site, hosts)
-            trial = await measure(place, configuration, (round_, name, fault), folder, progress())
+            trial = await measure(place, configuration, (round_, name, Injection.named(fault)), folder, progress())
             results.save(folder, trial.name, trial)
             lost = "an unknown number of" if trial.lost is None else trial.lost
             print(f"{trial.outage:.1f} s without an acknowledged write; {lost} lost writes", flush=True)

@@ -94,6 +94,11 @@ def end(folder: Path, report: str, *, complete: bool) -> NoReturn:
     sys.exit(not complete)
 
 
+def explained(error: QuorateError) -> str:
+    """An error, its meaning, and what to do."""
+    return "\n".join(part for part in (str(error), error.means, error.todo) if part)
+
+
 def _visit(module: str, words: Sequence[str]) -> int:
     """Runs a visit and returns its exit status. Ctrl-C reaches it once, and it removes its lab before it ends."""
     argv = [sys.executable, "-m", module, *words]
@@ -112,6 +117,6 @@ def main(visit: Visit) -> None:
     try:
         visit(Path(folder), int(round_), name, measurements, keep=KEEP in sys.argv)
     except QuorateError as error:
-        sys.exit("\n".join(part for part in (str(error), error.means, error.todo) if part))
+        sys.exit(explained(error))
     except KeyboardInterrupt:
         sys.exit(INTERRUPTED)

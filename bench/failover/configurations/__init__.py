@@ -13,7 +13,7 @@ from bench.failover.configuration import Configuration
 from bench.failover.configurations.crmsh import CRMSH
 from bench.failover.configurations.guide_2013 import GUIDE_2013
 from bench.failover.configurations.kolla import KOLLA
-from bench.failover.configurations.quorate import DRBD, GALERA
+from bench.failover.configurations.quorate import DRBD, DRBD_API, GALERA, GALERA_API
 
 CONFIGURATIONS: Mapping[str, Configuration] = {
     "guide-2013": GUIDE_2013,
@@ -21,5 +21,7 @@ CONFIGURATIONS: Mapping[str, Configuration] = {
     "kolla": KOLLA,
     "quorate-drbd": DRBD,
     "quorate-galera": GALERA,
+    "quorate-drbd-api": DRBD_API,
+    "quorate-galera-api": GALERA_API,
 }
 """By name, in the order of a round."""

@@ -1,7 +1,9 @@
 """Quorate itself: `quorate apply` with the cluster files of examples/, unchanged.
 
-quorate-drbd     examples/database.yaml
-quorate-galera   examples/galera.yaml
+quorate-drbd         examples/database.yaml
+quorate-galera       examples/galera.yaml
+quorate-drbd-api     examples/lab.yaml
+quorate-galera-api   examples/lab-galera.yaml
 """
 
 import dataclasses
@@ -55,3 +57,5 @@ class Quorate:
 
 DRBD = Quorate("Quorate, DRBD", "quorate-drbd", "database.yaml")
 GALERA = Quorate("Quorate, Galera", "quorate-galera", "galera.yaml")
+DRBD_API = Quorate("Quorate, DRBD, with RabbitMQ and APIs", "quorate-drbd-api", "lab.yaml")
+GALERA_API = Quorate("Quorate, Galera, with RabbitMQ and APIs", "quorate-galera-api", "lab-galera.yaml")

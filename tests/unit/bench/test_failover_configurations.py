@@ -2,7 +2,7 @@ import asyncio
 import re
 
 import pytest
-from bench.failover import visit
+from bench.failover import faults, visit
 from bench.failover.configurations import CONFIGURATIONS, crmsh, guide_2013, kolla
 from bench.shared.cluster_files import render
 from bench.shared.place import Place
@@ -13,7 +13,7 @@ from quorate import live
 @pytest.fixture
 def sites(tmp_path):
     """By configuration: the site of its lab, with secrets."""
-    found = {name: visit.open_site(tmp_path, name) for name in CONFIGURATIONS}
+    found = {name: visit.open_site(tmp_path, name) for name in CONFIGURATIONS if not name.endswith("-api")}
     for site in found.values():
         site.make_secrets()
     return found
@@ -24,6 +24,13 @@ def test_all_labs_have_the_same_nodes_and_image(tmp_path, sites):
     assert len({spec.packages for spec in specs}) == 1
     assert {"crmsh", "keepalived", "haproxy", "drbd-utils"} <= set(specs[0].packages)
     assert len({tuple((machine.name, machine.links) for machine in spec.machines) for spec in specs}) == 1
+
+
+@pytest.mark.parametrize("name", CONFIGURATIONS)
+def test_a_configuration_has_the_service_of_each_of_its_faults(tmp_path, name):
+    measured = {faults.service(fault) for fault in faults.FAULTS if faults.applies(CONFIGURATIONS[name], fault)}
+    assert measured
+    assert measured <= visit.open_site(tmp_path, name).design.services.keys()
 
 
 def test_all_clients_use_the_same_address(sites):

@@ -3,7 +3,7 @@ import dataclasses
 import pytest
 from bench.failover import plot, summary, table, trials
 from bench.failover.summary import Seconds
-from bench.failover.trials import Trial
+from bench.failover.trials import Injection, Trial
 from bench.shared import results
 from lxml import etree
 
@@ -36,6 +36,23 @@ def test_only_faults_without_a_result_are_left(tmp_path):
     assert results.left(tmp_path, 1, "quorate-drbd", faults) == ["switch-over"]
     assert results.left(tmp_path, 2, "quorate-drbd", faults) == list(faults)
     assert results.left(tmp_path, 1, "crmsh", faults) == list(faults)
+
+
+@pytest.mark.parametrize("short", [False, True])
+def test_each_repetition_has_a_result_of_its_own(tmp_path, short):
+    wanted = [Injection("power-cut", number, short) for number in (1, 2, 12)]
+    assert [Injection.named(each.name) for each in wanted] == wanted
+    second = trial(number=2, short=short)
+    results.save(tmp_path, second.name, second)
+    left = results.left(tmp_path, 1, "quorate-drbd", [each.name for each in wanted])
+    assert [Injection.named(each).number for each in left] == [1, 12]
+
+
+def test_report_counts_operations_that_were_cut_off_and_names_short_trials():
+    report = table.report([trial(cut_off=count, short=True) for count in (0, 3, 40)])
+    assert row(report, "quorate-drbd")[8] == "3"
+    assert table.SHORT in report
+    assert table.SHORT not in table.report([trial()])
 
 
 def test_figures_of_several_trials():
@@ -81,7 +98,7 @@ def test_report_compares_with_the_same_kind_of_replication():
     assert "### power-cut" in report
     assert "switch-over" not in report
     assert row(report, "guide-2013") == [
-        "`guide-2013`", "1", "20.0", "20.0", "20.0", "2.5", "unknown", "0 of 1", "15.2",
+        "`guide-2013`", "1", "20.0", "20.0", "20.0", "2.5", "unknown", "0 of 1", "-", "15.2",
     ]  # fmt: skip
     assert row(report, "kolla")[3:6] == ["> 7.0", "> 7.0", "> 3.5"]
     assert row(report, "quorate-drbd")[5] == "-"
