@@ -236,7 +236,12 @@ def test_harmful_variables_are_refused_and_not_used(settings: str, code: str, re
 
 
 def test_variables_that_quorate_sets_online_are_protected() -> None:
-    assert {problem.path[-1] for problem in read(VARIABLES).refused} == set(VARIABLES)
+    assert {problem.path[-1] for problem in read(VARIABLES).refused} == set(VARIABLES) - {"key_buffer_size"}
+
+
+def test_a_site_can_have_its_own_key_buffer() -> None:
+    text = b"cluster: lab\nnodes: [a, b, c]\nservices: {database: {settings: {key_buffer_size: 1048576}}}\n"
+    assert work_out(load(text, "lab.yaml")).services["database"].variables["key_buffer_size"] == "1048576"
 
 
 def test_quorate_keeps_what_it_sets_itself() -> None:
