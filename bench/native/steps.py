@@ -13,7 +13,8 @@ from pathlib import Path
 
 RUNS = 11
 FOLDER = "/dev/shm/bench"  # noqa: S108  of a new system
-SERVER = ("--no-defaults", "--user=root", f"--datadir={FOLDER}/data", "--key-buffer-size=8M")
+SERVER = ("--no-defaults", "--user=root", f"--datadir={FOLDER}/data", "--key-buffer-size=8M", "--skip-ssl")
+"""With TLS and without a certificate, MariaDB would generate a key at each start."""
 SOCKET = f"--socket={FOLDER}/socket"
 CHANGES = "CREATE OR REPLACE TABLE mysql.bench ENGINE=InnoDB SELECT seq FROM mysql.seq_1_to_20000"
 
