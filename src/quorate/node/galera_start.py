@@ -88,6 +88,8 @@ def position(data: str) -> "tuple[str, int]":
             saved = dict(re.findall(r"^(\w+): +(\S+)", file.read(), re.MULTILINE))
     except FileNotFoundError:
         return "", NEVER_STARTED
+    if not saved.keys() >= {"uuid", "seqno"}:  # the file is empty until the first transfer has ended
+        return recovered() if os.path.exists(f"{data}/ibdata1") else ("", NEVER_STARTED)
     cluster, change = saved["uuid"], int(saved["seqno"])
     if not cluster.strip("0-"):
         return "", DAMAGED

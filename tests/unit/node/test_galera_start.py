@@ -64,6 +64,16 @@ def test_only_an_operator_can_leave_a_silent_node_out(tmp_path: Path, monkeypatc
     assert decide("ctl1", nodes, {"ctl3"}) == "ctl3 has the newest data, and begins the cluster"
 
 
+@pytest.mark.parametrize("text", ["", "# GALERA saved state\nversion: 2.1\nuuid:    1b2e-4f\n"])
+def test_an_incomplete_position_is_taken_from_the_data(tmp_path: Path, monkeypatch, text: str) -> None:
+    """Galera leaves an empty file if the first transfer fails."""
+    monkeypatch.setattr(galera_start, "recovered", lambda: ("1b2e-4f", 761))
+    (tmp_path / "grastate.dat").write_text(text)
+    assert galera_start.position(str(tmp_path)) == ("", NEVER_STARTED)
+    (tmp_path / "ibdata1").touch()
+    assert galera_start.position(str(tmp_path)) == ("1b2e-4f", 761)
+
+
 def test_the_position_of_an_orderly_stop_needs_no_recovery(tmp_path: Path) -> None:
     assert galera_start.position(str(tmp_path)) == ("", NEVER_STARTED)
     saved = tmp_path / "grastate.dat"
