@@ -33,7 +33,7 @@ def main() -> None:
             folder,
             given.count,
             configurations,
-            [Injection(fault, number + 1, given.short).name for fault in faults for number in range(given.repeat)],
+            [Injection(fault, number + 1, given.short).name for number in range(given.repeat) for fault in faults],
             keep=given.keep,
             applies=lambda name, each: applies(CONFIGURATIONS[name], Injection.named(each).fault),
         )

@@ -24,6 +24,11 @@ from quorate.cli.site import Site
 from quorate.lab import LabSpec
 
 
+APART = 70.0
+"""Seconds between two trials of the same fault. A server that fails again sooner is in a crash loop, and Quorate leaves
+it to Pacemaker (`quorate.services.agents.restart_once`)."""
+
+
 def open_site(folder: Path, name: str) -> Site:
     """The site of a configuration's lab."""
     return Site.open(labs.cluster_file(folder, name, CONFIGURATIONS[name].cluster_file))
@@ -59,11 +64,15 @@ def visit(folder: Path, round_: int, name: str, measurements: Sequence[str], *, 
 async def _inject(
     folder: Path, round_: int, name: str, configuration: Configuration, site: Site, faults: Sequence[str]
 ) -> None:
+    due: dict[str, float] = {}
     async with site.hosts() as hosts:
         for fault in faults:
+            injection = Injection.named(fault)
+            await asyncio.sleep(due.get(injection.fault, 0) - time.monotonic())
+            due[injection.fault] = time.monotonic() + APART
             print(f"\nRound {round_}: {fault} on {name}", flush=True)
             place = Place(site, hosts)
-            trial = await measure(place, configuration, (round_, name, Injection.named(fault)), folder, progress())
+            trial = await measure(place, configuration, (round_, name, injection), folder, progress())
             results.save(folder, trial.name, trial)
             lost = "an unknown number of" if trial.lost is None else trial.lost
             print(f"{trial.outage:.1f} s without an acknowledged write; {lost} lost writes", flush=True)
