@@ -23,7 +23,6 @@ from quorate.cli.progress import progress
 from quorate.cli.site import Site
 from quorate.lab import LabSpec
 
-
 APART = 70.0
 """Seconds between two trials of the same fault. A server that fails again sooner is in a crash loop, and Quorate leaves
 it to Pacemaker (`quorate.services.agents.restart_once`)."""
