@@ -64,7 +64,7 @@ PROPERTIES = {
     # When all nodes start at once, they wait this long for a coordinator before they elect one.
     "dc-deadtime": "5s",
     # The loss of a node causes several changes of the CIB. If one of them is still on its way when the coordinator asks
-    # the scheduler, it sleeps for a whole second (controld_schedulerd.c). They are complete after this delay.
+    # the scheduler, it sleeps for a whole second (controld_schedulerd.c). This delay usually avoids that.
     "transition-delay": "200ms",
     # Pacemaker must not slow down a takeover on a busy node. By default it runs twice as many actions at a time as the
     # node has cores, and fewer under load (controld_throttle.c). A small node would then run one at a time. 16 is the
