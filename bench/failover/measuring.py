@@ -8,8 +8,7 @@ The load goes on until everything is redundant again, because the return of a no
 after `RETURN_LIMIT`. With DRBD's defaults a resynchronisation takes a quarter of an hour beside it, as a volume in use
 leaves only 250 KiB/s.
 
-A short trial measures the failover alone, in a third of the time: the fault lasts at least `SHORT`, and the load ends
-with it.
+A short trial measures the failover alone: the fault lasts at least `SHORT`, and the load ends with it.
 """
 
 import asyncio

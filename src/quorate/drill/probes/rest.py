@@ -24,8 +24,8 @@ if TYPE_CHECKING:
     from quorate.drill.clients.probe import ProbeContext
 
 CONNECT_TIMEOUT = 1.0
-"""Seconds to establish TCP and TLS. No host answers while an address moves. A client then tries again until its
-time-out, as the kernel does for OpenStack's own clients. That would wait longer and longer between the attempts."""
+"""Seconds to establish TCP and TLS. No host answers while an address moves. A probe then tries again until its
+time-out, as the kernel does for OpenStack's clients. The kernel's growing pauses would blur the end of an outage."""
 TIMEOUT = 60.0
 """Seconds that a client waits for a response, or for its next part, as long as the front waits for a service."""
 DRILL_TIMEOUT = 120.0
