@@ -93,12 +93,13 @@ def running(*options: str, port: int = 0, kept: str = "") -> Iterator[Server]:
         network = [f"--port={port}", "--bind-address=127.0.0.1"] if port else ["--skip-networking"]
         argv = ["mariadbd", *(options or ["--no-defaults"]), *data, *network, f"--socket={socket}"]
         server = Server(socket)
-        with subprocess.Popen(argv, env=environment, stderr=subprocess.DEVNULL) as process:
+        log = Path(folder) / "log"
+        with log.open("wb") as errors, subprocess.Popen(argv, env=environment, stderr=errors) as process:
             try:
                 deadline = time.monotonic() + 120
                 while asyncio.run(server.run(*CLIENT, "--execute=SELECT 1", check=False)).status:
-                    assert process.poll() is None
-                    assert time.monotonic() < deadline
+                    assert process.poll() is None, log.read_text(errors="replace")[-4000:]
+                    assert time.monotonic() < deadline, log.read_text(errors="replace")[-4000:]
                     time.sleep(0.05)
                 yield server
             finally:
