@@ -6,13 +6,15 @@ lengthens the outage: the stop of a broker or an API, or the start of a fence de
 
 - **A node that is stopped or put in standby** first gives up its volumes. Its other services stop when the volumes are
   active elsewhere. Its controller also runs until then, and if it is the coordinator, no other has to take over.
+- **The API address** stops when those services have started elsewhere. Its stop waits for running requests, and they
+  wait for these services. The programs that run on all nodes stop when the address has started elsewhere.
 - **Fence devices of a lost node** start last. A device can fence before it is started.
 """
 
 from collections.abc import Iterable, Iterator
 
-from quorate.services import database
-from quorate.services.parts import Order, Part, ServiceDesign, advisory
+from quorate.services import database, front
+from quorate.services.parts import Clone, Order, Part, ServiceDesign, advisory
 from quorate.services.replicated_filesystem import clone_id
 
 
@@ -24,10 +26,13 @@ def precedence(whole: Part, devices: Iterable[str]) -> Part:
         devices: the ids of the fence devices.
     """
     moved_last = [service.resources[-1] for service in whole.services if service.volume]
+    moved_last += [service.address_resource for service in whole.services if service.address_resource]
+    moved_last += [front.ADDRESS] if whole.backends else []
     return Part(
         constraints=(
             *(advisory(first, device) for device in devices for first in moved_last),
             *(order for service in whole.services for order in _stops(service, whole)),
+            *_front_moves(whole),
         )
     )
 
@@ -45,6 +50,16 @@ def _stops(service: ServiceDesign, whole: Part) -> Iterator[Order]:
             yield from (_stop_after(resource, database.SERVER, "start") for resource in own)
         elif not service.volume:
             yield from (_stop_after(resource, clone_id(volume.name), "promote") for resource in own)
+
+
+def _front_moves(whole: Part) -> Iterator[Order]:
+    """Places the move of the API address after the moves of services, and before the stops of other programs."""
+    clones = (each for each in whole.resources if isinstance(each, Clone) and "promotable" not in each.meta)
+    everywhere = {each.id for each in clones if each.meta.get("clone-max") != "1"}
+    for service in whole.services if whole.backends else ():
+        yield from (_stop_after(each, front.ADDRESS, "start") for each in service.resources if each in everywhere)
+        if moved := service.active_resource if service.volume else service.address_resource:
+            yield _stop_after(front.ADDRESS, moved, "start")
 
 
 def _stop_after(resource: str, first: str, action: str) -> Order:

@@ -13,7 +13,9 @@ links.sh        its monitor
 address.sh      a floating address
 filesystem.sh   the file system on a replicated volume
 drbd.sh         a replica of a volume; runs ocf:linbit:drbd where that has work to do
-drain.sh        lets a server's requests end before planned work unmounts its volume
+is_planned.sh   tells a planned stop from one after a failure
+drain.sh        lets a server's requests end before planned work stops it, or unmounts its volume
+drain_address   lets the requests at the API address end before planned work moves it
 ocf             the common part of the agents in Python: metadata, parameters, exit codes, systemd units
 
 Other installed programs:
@@ -22,6 +24,8 @@ fence_peer      DRBD's fence-peer handler: decides whether a node may write with
 find_peer       selects the broker whose cluster a new RabbitMQ broker joins
 galera_start    starts MariaDB in a Galera cluster, or begins the cluster with the newest data
 galera_state    tells HAProxy and the other nodes the state of this node's MariaDB
+galera_arbitrator
+                runs the third member of a Galera cluster with two servers
 broker_failover lets OpenStack's services leave a broker whose host is off
 database_plugin lets OpenStack's services wait for the database
 transactions    its part that continues a transaction after a failover

@@ -9,16 +9,21 @@
 # - An address on an interface that is down counts as missing. Pacemaker then moves it to another node.
 # - Gratuitous ARP packets announce the address after a start, and again with each monitor. If another host has used the
 #   address, clients and routers learn the right one in that time. They may otherwise keep a wrong entry for hours.
+# - If the resource has a program in /usr/lib/quorate/before-stop, a stop runs that first. Its argument is the name of a
+#   file that it may create. If it has, it is called again with `undo` when the address is gone.
 
 ip=$OCF_RESKEY_ip
 prefix=$OCF_RESKEY_cidr_netmask
 send_arp=/usr/libexec/heartbeat/send_arp
 sender=${HA_RSCTMP:-/run/resource-agents}/send_arp-$ip # the file with the pid of a sender that runs
+before_stop=/usr/lib/quorate/before-stop/$OCF_RESOURCE_INSTANCE
+leaving=/run/quorate-leaving-$OCF_RESOURCE_INSTANCE
 
 SUCCESS=0 ERR_GENERIC=1 ERR_UNIMPLEMENTED=3 ERR_INSTALLED=5 ERR_CONFIGURED=6 NOT_RUNNING=7
 
 start() {
     validate
+    undo # after an interrupted stop
     find_interface up to "$ip/32"
     if [ -z "$interface" ]; then
         find_interface up to "$ip/$prefix"
@@ -29,6 +34,9 @@ start() {
 }
 
 stop() {
+    if [ -x "$before_stop" ] && find_interface up to "$ip/32" && [ "$interface" ]; then
+        timeout 30 "$before_stop" "$leaving" # a stop that takes too long causes fencing
+    fi
     # It would still announce the address when another node has it.
     if [ -e "$sender" ]; then
         read -r pid <"$sender" && kill "$pid"
@@ -36,6 +44,11 @@ stop() {
     while find_interface to "$ip/32" && [ "$interface" ]; do
         why=$(ip address delete "$found" dev "$interface" 2>&1) || fail "ip address delete: $why"
     done
+    undo
+}
+
+undo() {
+    [ ! -e "$leaving" ] || "$before_stop" "$leaving" undo
 }
 
 monitor() {

@@ -252,11 +252,12 @@ def start_unit(unit: str, patience: float | None = None) -> None:
         raise Failed(f"systemctl start {unit}: {output}")
 
 
-def stop_unit(unit: str, why: str) -> int:
+def stop_unit(unit: str, why: str, spent: float = 0) -> int:
     """Stops a unit. If its service doesn't answer (`why` has the reason), it is killed, as it would ignore SIGTERM.
 
     A unit that takes too long to stop is killed, too, because Pacemaker fences the node after a failed stop. systemd's
-    own limit isn't enough: a service can extend it, as MariaDB does while it flushes.
+    own limit isn't enough: a service can extend it, as MariaDB does while it flushes. `spent` seconds of the action
+    have passed already.
     """
     if why:
         active, loaded = unit_state(unit)
@@ -266,7 +267,7 @@ def stop_unit(unit: str, why: str) -> int:
         systemctl("--no-block", "stop", unit)  # otherwise systemd could restart it
         systemctl("kill", "--signal=SIGKILL", unit)
     try:
-        status, output = systemctl("stop", unit, patience=patience())
+        status, output = systemctl("stop", unit, patience=patience() - spent)
     except TimeoutError:
         warn(f"{unit} hasn't stopped within {patience():g} s: killing it")
         systemctl("kill", "--signal=SIGKILL", unit)

@@ -16,11 +16,15 @@ Services that only process messages have no URL. For them the monitor checks tha
 process isn't suspended. Without its dependencies such a service can't finish its work, so a stop kills it. Otherwise
 cinder-volume would delay the failover of all volumes by over a minute when its node loses a link.
 
+If the resource has a program in /usr/lib/quorate/before-stop, the stop of a service that answers runs that first. Its
+argument is the name of a file that it may create, and that the stop removes at its end.
+
 `workers` are units without a resource of their own. systemd runs them beside the service and starts each again when it
 ends. It doesn't notice a suspended process, so the monitor kills such a unit. That is no failure of the service.
 """
 
 import _socket  # only the C module: loading `socket` takes longer than the rest of a monitor
+import os
 import sys
 import time
 
@@ -55,6 +59,8 @@ FIRST_ANSWER = 180
 CUT_OFF = 4
 """Seconds without an answer of a dependency, after which a service without HTTP gets no graceful stop."""
 STOPPED = "its main process is suspended"
+BEFORE_STOP = f"/usr/lib/quorate/before-stop/{os.environ.get('OCF_RESOURCE_INSTANCE')}"
+LEAVING = f"/run/quorate-leaving-{os.environ.get('OCF_RESOURCE_INSTANCE')}"
 
 
 class Silent(Exception):
@@ -67,6 +73,7 @@ class Silent(Exception):
 
 def start() -> int:
     """Starts the unit, and waits until the service answers, but not longer than the action may take."""
+    accept_requests()  # after an interrupted stop
     if not silence(SOON):
         return ocf.SUCCESS
     end = time.monotonic() + ocf.patience()
@@ -88,10 +95,11 @@ def start() -> int:
 
 def stop() -> int:
     """Stops the unit. A service that doesn't answer is killed at once, whatever the reason."""
-    why = ""
+    why, spent = "", 0.0
     try:
         if URL.value:
             ask(SOON)
+            spent = drain()
         elif main_process_is_stopped():
             why = STOPPED
         elif not ocf.is_empty(UNIT.value) and (lost := lost_dependencies()):
@@ -101,12 +109,32 @@ def stop() -> int:
                 ocf.systemctl("kill", "--signal=SIGKILL", unit)
     except Silent as silent:
         why = silent.why
-    result = ocf.stop_unit(UNIT.value, why)
+    result = ocf.stop_unit(UNIT.value, why, spent)
+    accept_requests()
     # systemd has stopped them with the service, unless that wasn't active any more.
     for worker in WORKERS.value.split():
         if not ocf.is_empty(worker):
             ocf.stop_unit(worker, "")
     return result
+
+
+def drain() -> float:
+    """Runs the resource's program, if it has one. Returns the seconds that this took."""
+    began = time.monotonic()
+    if os.path.exists(BEFORE_STOP):
+        import subprocess  # here, because it takes long to load
+
+        try:
+            subprocess.run([BEFORE_STOP, LEAVING], timeout=ocf.patience() * 0.6)
+        except (OSError, subprocess.TimeoutExpired) as error:  # a failed stop means fencing
+            ocf.warn(f"requests may be cut off: {error}")
+    return time.monotonic() - began
+
+
+def accept_requests() -> None:
+    """Lets HAProxy send requests to the service whenever it is healthy."""
+    if os.path.exists(LEAVING):
+        os.unlink(LEAVING)
 
 
 def monitor() -> int:

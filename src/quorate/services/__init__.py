@@ -5,6 +5,7 @@ restarts or reloads the service.
 
 database               MariaDB on a replicated file system, with a floating address
 galera                 MariaDB as a Galera cluster, behind HAProxy
+galera_members         what its members have in common, and the arbitrator
 messaging              RabbitMQ: a cluster of brokers, or one broker on a replicated file system
 rabbitmq               configuration files, names and ports of a broker
 identity               Keystone
@@ -44,6 +45,7 @@ replicated_filesystem  a file system on DRBD, mounted on the primary
 external_stores        what images and volumes on external stores have in common
 volume_placement       where the replicated volume of an OpenStack service becomes active
 floating_address       an IP address that moves with a service
+before_stop            lets requests end before planned work stops a resource
 only_on                restricts a resource to some nodes
 slow_nodes             longer timeouts and intervals for nodes that may stall
 agents                 files of the resource agents, and settings for the units that they start

@@ -10,13 +10,17 @@ from quorate.services.parts import Operation, Part, Primitive
 from quorate.services.slow_nodes import interval, stretched
 
 AGENT = "ocf:quorate:address"
+DRAIN_LIMIT = 30
+"""Seconds, as in the agent."""
 
 
-def floating_address(resource: str, address: IPv4Interface, hosts: Iterable[str], cluster: Cluster) -> Part:
+def floating_address(
+    resource: str, address: IPv4Interface, hosts: Iterable[str], cluster: Cluster, *, drains: bool = False
+) -> Part:
     """The address as a cluster resource. The caller adds the constraints that tie it to a service.
 
     The agent finds the interface by the address's network, and announces the address by gratuitous ARP: after a start,
-    and with each monitor (`quorate/node/address.sh`).
+    and with each monitor (`quorate/node/address.sh`). With `drains`, a stop has time for `before_stop`.
     """
     hosts = tuple(hosts)
     return Part(
@@ -28,7 +32,7 @@ def floating_address(resource: str, address: IPv4Interface, hosts: Iterable[str]
                 parameters={"ip": str(address.ip), "cidr_netmask": str(address.network.prefixlen)},
                 operations=(
                     Operation("start", timeout=stretched(20, cluster)),
-                    Operation("stop", timeout=stretched(20, cluster)),
+                    Operation("stop", timeout=stretched(20, cluster) + (DRAIN_LIMIT if drains else 0)),
                     Operation("monitor", timeout=60, interval=interval(10, cluster)),
                 ),
             ),

@@ -10,6 +10,7 @@ starts no program. If HAProxy rejects a configuration, this shows on all nodes a
 The effect of a failed server on clients:
 
     connection refused   none: the request goes to another server. That is safe, because nothing was sent yet.
+    planned stop         none: it gets no new requests, and the running ones end first (`node/drain.sh`)
     host is down         a delay of `timeout connect` at most, then the request goes to another server
     server hangs         new requests go to another server after `timeout connect`. Those that it has begun hang until
                          two checks have timed out, 9 s at most, then fail. HAProxy doesn't repeat them, because it
@@ -18,6 +19,8 @@ The effect of a failed server on clients:
     active server moves  a delay until it is active on another node (`node/hold_requests.lua`). For planned work,
                          running requests end first (`node/drain.sh`). After a failure, those fail that arrive before
                          HAProxy has noticed it.
+
+For planned work on the node with the address, its connections end before it moves (`node/drain_address.py`).
 
 On slow nodes (`slow_nodes`) checks are less frequent and wait longer. They would keep an idle node busy, and cut off
 the requests of a busy one.
@@ -33,6 +36,7 @@ from ipaddress import IPv4Interface
 from quorate import node
 from quorate.cluster.model import Cluster, Use
 from quorate.services.agents import UNIT_SECTION, agent_files, restart_once
+from quorate.services.before_stop import before_stop
 from quorate.services.floating_address import floating_address
 from quorate.services.links import avoid_dead_link, network_of
 from quorate.services.parts import (
@@ -65,6 +69,8 @@ CERTIFICATE = "/etc/quorate/tls/front.pem"
 INTERNAL_CA = "/etc/quorate/tls/internal-ca.pem"
 """The CA of MariaDB and the API servers."""
 HOLD = "/usr/lib/quorate/hold_requests.lua"
+SOCKET = "/run/haproxy/quorate.sock"
+"""For commands of root to the running HAProxy."""
 STATISTICS_PORT = 8404
 HEALTH = "/healthz"
 
@@ -80,7 +86,7 @@ def blueprint(
     return join(
         [
             _balancers(cluster),
-            *([balanced_address(ADDRESS, cluster.front, cluster)] if backends else []),
+            *([balanced_address(ADDRESS, cluster.front, cluster, drains=True), _drain(cluster)] if backends else []),
             Part(
                 packages=dict.fromkeys(hosts, ("haproxy",)),
                 files={host: _files(host, cluster, backends, balancing.get(host, ())) for host in hosts},
@@ -91,11 +97,18 @@ def blueprint(
     )
 
 
-def balanced_address(resource: str, address: IPv4Interface, cluster: Cluster) -> Part:
+def _drain(cluster: Cluster) -> Part:
+    """Lets requests end before planned work moves the address."""
+    nodes = ",".join(str(link.address.ip) for each in cluster.nodes.values() for link in each.links.values())
+    files = before_stop(ADDRESS, "drain_address", SOCKET, str(cluster.front.ip), nodes)
+    return Part(files=dict.fromkeys(cluster.nodes, files))
+
+
+def balanced_address(resource: str, address: IPv4Interface, cluster: Cluster, *, drains: bool = False) -> Part:
     """An address on which every HAProxy listens."""
     return join(
         [
-            floating_address(resource, address, cluster.nodes, cluster),
+            floating_address(resource, address, cluster.nodes, cluster, drains=drains),
             Part(
                 constraints=(
                     Colocation(f"{resource}-with-balancer", resource, BALANCERS),
@@ -188,6 +201,7 @@ global
     chroot /var/lib/haproxy
     user haproxy
     group haproxy
+    stats socket {SOCKET} mode 600 level admin
     maxconn {most}
     tune.ssl.cachesize 2000
     # After a reload the old process carries what it has begun to its end; as long as Image lets a transfer take.
@@ -236,7 +250,7 @@ defaults
     # doesn't count as a failed check itself: the request that tipped the scale would be cut off with the server's
     # others (shutdown-sessions), instead of going to another one. A check costs a server as much as a request, and
     # every node checks every server. So there are few while nothing fails.
-    default-server check inter {stretched(4, cluster, 20)}s fastinter 500ms downinter {often}s fall 2 rise 2 \
+    default-server check inter {check_interval(cluster)}s fastinter 500ms downinter {often}s fall 2 rise 2 \
 observe layer4 error-limit 1 on-error fastinter
 """
 
@@ -257,6 +271,10 @@ frontend statistics
 """
 
 
+API_FRONTEND = """\
+    # Set before the address moves.
+    http-after-response set-header Connection close if { var(proc.leaving) -m bool }
+"""
 CONSOLE_FRONTEND = """\
     # Its URLs contain tokens.
     http-request set-log-level silent
@@ -268,10 +286,15 @@ CONSOLE_BACKEND = """\
 """
 
 
+def check_interval(cluster: Cluster, *, moves: bool = False) -> int:
+    """Seconds between two checks of a healthy server. With `moves`, it is active on one node at a time."""
+    return stretched(2, cluster, 5) if moves else stretched(4, cluster, 20)
+
+
 def _backend(backend: Backend, cluster: Cluster) -> str:
     limit = f" maxconn {backend.max_requests}" if backend.max_requests else ""
     tls = f" ssl verify required ca-file {INTERNAL_CA} verifyhost {backend.certificate}"
-    interval = f" inter {stretched(2, cluster, 5)}s" if backend.moves else ""
+    interval = f" inter {check_interval(cluster, moves=True)}s" if backend.moves else ""
     hold = f"    http-request lua.hold {request_limit(cluster) * 3 // 4} if {{ nbsrv eq 0 }}\n" if backend.moves else ""
     track = f" no-check observe none track {backend.console_of}/{{}}" if backend.console_of else ""
     servers = "".join(
@@ -289,7 +312,7 @@ frontend {backend.name}
     http-request del-header X-Forwarded-Prefix
     http-request set-header X-Forwarded-Proto https
     option forwardfor
-{CONSOLE_FRONTEND if backend.console_of else ""}    default_backend {backend.name}
+{CONSOLE_FRONTEND if backend.console_of else API_FRONTEND}    default_backend {backend.name}
 
 backend {backend.name}
 {hold}{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
@@ -297,9 +320,8 @@ backend {backend.name}
 
 def _check(backend: Backend, cluster: Cluster) -> str:
     statuses = ",".join(map(str, backend.healthy))
-    drain = "    http-check disable-on-404\n" if backend.moves else ""
     return f"""\
-{drain}\
+    http-check disable-on-404
     # Asked as by a client: some services answer 400 to a host that they don't know.
     option httpchk
     http-check send meth GET uri {backend.check} ver HTTP/1.1 hdr Host {cluster.front.ip}:{backend.port} \

@@ -22,8 +22,9 @@ from dataclasses import replace
 
 from quorate import node
 from quorate.cluster.model import Cluster, Image, Use
-from quorate.services import database, external_stores, openstack
+from quorate.services import database, external_stores, front, openstack
 from quorate.services.backup_schedule import image_schedule
+from quorate.services.before_stop import before_stop
 from quorate.services.only_on import only_on
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.oslo import Own
@@ -45,7 +46,6 @@ PORT = 9292
 MOUNT = "/var/lib/quorate/image"
 """The mount point of a file system store. The folder itself belongs to root, so Glance can't write there unmounted."""
 ENTRY = "/usr/lib/quorate/image_api.py"
-DRAIN, BEFORE_STOP = "/usr/lib/quorate/drain", "/usr/lib/quorate/before-stop"
 TRANSFERS = 64
 """Uploads and downloads at a time in each process. One may take minutes, and waits for nearly all of that."""
 
@@ -106,7 +106,8 @@ def blueprint(image: Image, cluster: Cluster) -> Part:
             # HAProxy connects to Glance on the nodes' own network.
             where = placement(NAME, cluster.networks_for(Use.SSH)[0], f"{NAME}-api", cluster)
             when = database.promote_after_database(NAME, cluster)
-            storage = join([replicated_filesystem(data, cluster), Part(constraints=(*where, *when)), _drain(image)])
+            constraints = Part(constraints=(*where, *when))
+            storage = join([replicated_filesystem(data, cluster), constraints, _drain(image, cluster)])
             service = replace(
                 service,
                 active_resource=filesystem_id(NAME),
@@ -141,12 +142,9 @@ def volume(image: Image, cluster: Cluster) -> Volume:
     )
 
 
-def _drain(image: Image) -> Part:
+def _drain(image: Image, cluster: Cluster) -> Part:
     """Lets requests end before planned work moves the volume."""
-    files = (
-        File(DRAIN, (node.source("drain.sh"),), mode=0o755),
-        File(f"{BEFORE_STOP}/{filesystem_id(NAME)}", (f'#!/bin/sh\nexec {DRAIN} {PORT} "$1"\n',), mode=0o755),
-    )
+    files = before_stop(filesystem_id(NAME), "drain.sh", str(PORT), str(front.check_interval(cluster, moves=True) + 1))
     return Part(files=dict.fromkeys(image.on, files))
 
 

@@ -23,8 +23,9 @@ from quorate.cluster.findings import Problem
 from quorate.cluster.model import Api, Cluster, Database
 from quorate.services import database_plugin, memcached, messaging, own_files
 from quorate.services.agents import agent_files
+from quorate.services.before_stop import before_stop
 from quorate.services.database import started_first
-from quorate.services.front import INTERNAL_CA
+from quorate.services.front import INTERNAL_CA, check_interval
 from quorate.services.only_on import only_on
 from quorate.services.oslo import Ini, merged
 from quorate.services.own_settings import Default
@@ -152,9 +153,11 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
     # A worker restarts with its leader.
     first = service.leader(program).unit if is_worker else ""
     restarts = (program.unit, first) if first else (program.unit,)
+    notice = str(check_interval(cluster, moves=_moves(service)) + 1)
     files = (
         File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini),), restarts=restarts),
         *agent_files("openstack-api"),
+        *(before_stop(resource, "drain.sh", str(program.port), notice) if program.wsgi and not is_worker else ()),
         *database_plugin.FILES,
         *((messaging.FAILOVER,) if service.messaging else ()),
         *((File(HANG_TIMER, (node.source("hang_timer"),), mode=0o755),) if is_worker else ()),

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 from quorate.cluster.model import SINGLE_THREADED_PROCESSES, Cluster
 from quorate.services import database_plugin, oslo
+from quorate.services.before_stop import leaving
 from quorate.services.oslo import Own
 from quorate.services.parts import Account, Endpoint, File, KeyRepository, Schema
 from quorate.services.slow_nodes import request_limit
@@ -189,6 +190,9 @@ thunder-lock = true
 harakiri = {program.patience or request_limit(cluster)}
 # For how long an upload or a download may stand still; the front's patience. uWSGI's own is 4 s.
 socket-timeout = 60
+# Before a planned stop, HAProxy's checks get the status 404, and it sends no more requests. Only they lack this header.
+route-if-not = empty:${{HTTP_X_FORWARDED_FOR}} last:
+route-if = isfile:{leaving(f"{service.name}-{service.leader(program).name}")} break:404 Not Found
 # At a stop it finishes the requests that it has begun, for `worker-reload-mercy` at most. HAProxy sends the others to
 # another server.
 hook-master-start = unix_signal:15 gracefully_kill_them_all

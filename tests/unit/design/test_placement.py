@@ -54,9 +54,7 @@ def started(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     for volume in VOLUMES:
         set_(document, f"master-{volume}-drbd", {"ctl1": CURRENT, "ctl2": CURRENT})
     save(document, folder)
-    for _ in range(8):
-        if not moves(transition(folder)):
-            break
+    after(folder, folder, {})
     yield folder
 
 
@@ -124,6 +122,18 @@ def test_resources_move_off_a_dead_link(started: Path, tmp_path: Path, volume: s
         if holder(started, resource) != active:
             assert not [each for each in actions if each.startswith(resource)]
     assert not [each for each in actions if "Fencing" in each or "api" in each or "balancer" in each]
+
+
+def test_the_fence_devices_of_a_lost_node_start_after_the_address_of_the_front(started: Path, tmp_path: Path) -> None:
+    """Their start runs the fence agent, which would slow down the fencing."""
+    document = etree.parse(started / "cib.xml").getroot()
+    for resource in ("front-address", "fence-ctl1"):
+        place = {"id": f"with-{resource}", "rsc": resource, "node": "ctl3", "score": "INFINITY"}
+        etree.SubElement(document.find("configuration/constraints"), "rsc_location", place)
+    save(document, tmp_path)
+    transition(tmp_path)
+    actions = [each.partition(" on ")[0] for each in moves(transition(tmp_path, "--node-fail", "ctl3"))]
+    assert actions.index("front-address start") < actions.index("fence-ctl1 start")
 
 
 def test_the_address_of_the_front_moves_alone(started: Path, tmp_path: Path) -> None:
@@ -360,3 +370,34 @@ def test_a_failed_probe_does_not_stop_the_healthy_instance(started: Path, tmp_pa
 def test_crm_verify_accepts_the_rules(started: Path) -> None:
     verified = run("crm_verify", "-V", "-x", started / "cib.xml")
     assert (verified.returncode, verified.stdout + verified.stderr) == (0, "")
+
+
+def test_in_a_standby_the_address_of_the_front_stops_after_the_services_have_moved(
+    started: Path, tmp_path: Path
+) -> None:
+    """Its stop waits for requests, and they wait for the database."""
+    active, document = holder(started, "database-drbd"), etree.parse(started / "cib.xml").getroot()
+    place = {"id": "together", "rsc": "front-address", "node": active, "score": "INFINITY"}
+    etree.SubElement(document.find("configuration/constraints"), "rsc_location", place)
+    save(document, tmp_path)
+    transition(tmp_path)
+    assert holder(tmp_path, "front-address") == active
+    actions = after(tmp_path, tmp_path, {"standby": {active: "on"}})
+    stop = actions.index(f"front-address stop on {active}")
+    assert any(each.startswith("database-mariadb start") for each in actions[:stop])
+    assert f"front-balancer stop on {active}" in actions[stop:]
+    start = next(place for place, each in enumerate(actions) if each.startswith("front-address start"))
+    assert {f"identity-api stop on {active}", f"image-api stop on {active}"} <= {*actions[start:]}
+
+
+@pytest.mark.needs("crm_simulate")
+@pytest.mark.parametrize("example", ["cloud", "lab-galera"])
+def test_the_orders_of_a_standby_form_no_loop(tmp_path: Path, example: str) -> None:
+    """The scheduler fails if they do. The first node has all volumes, and the address of the front."""
+    document = before_the_start((Path(__file__).parents[3] / f"examples/{example}.yaml").read_bytes())
+    place = {"id": "together", "rsc": "front-address", "node": "ctl1", "score": "INFINITY"}
+    etree.SubElement(document.find("configuration/constraints"), "rsc_location", place)
+    save(document, tmp_path)
+    scores = {f"master-{each}-drbd": {"ctl1": CURRENT, "ctl2": STALE} for each in ("database", "image", "volumes")}
+    after(tmp_path, tmp_path, scores)
+    assert "front-address stop on ctl1" in after(tmp_path, tmp_path, {"standby": {"ctl1": "on"}})

@@ -83,7 +83,8 @@ def node() -> Iterator[Node]:
 def agent(node: Node, tmp_path: Path) -> Agent:
     """The agent on the node."""
     need(SEND_ARP)
-    agent = installed_script(tmp_path, "address", {}, OCF_RESKEY_ip="10.20.0.100", OCF_RESKEY_cidr_netmask="24")
+    own = {"/usr/lib/quorate/before-stop/": f"{tmp_path}/before-stop", "/run/quorate-leaving-": f"{tmp_path}/leaving"}
+    agent = installed_script(tmp_path, "address", own, OCF_RESKEY_ip="10.20.0.100", OCF_RESKEY_cidr_netmask="24")
     return replace(agent, interpreter=("ip", "netns", "exec", node.name, "/bin/sh"))
 
 
@@ -100,6 +101,18 @@ def test_from_stopped_to_running_and_back(node: Node, agent: Agent) -> None:
         assert agent("stop").returncode == SUCCESS
         assert node.addresses("management") == ["10.20.0.11/24"]
     assert agent("monitor").returncode == NOT_RUNNING
+
+
+@needs_root
+def test_a_stop_runs_the_resources_program_and_reverts_it_without_the_address(node: Node, agent: Agent) -> None:
+    folder = agent.path.parent
+    seen = f'echo "${{2:-drain}}" $(ip -oneline address show to 10.20.0.100 | wc -l) >>{folder}/seen'
+    script(folder / "before-stop", f'#!/bin/sh\n{seen}\nif [ "$2" ]; then rm "$1"; else touch "$1"; fi\nexit 1\n')
+    (folder / "leaving").touch()  # of an interrupted stop
+    for action in ("start", "stop", "stop"):
+        assert agent(action).returncode == SUCCESS
+    assert (folder / "seen").read_text().splitlines() == ["undo 0", "drain 1", "undo 0"]
+    assert node.addresses("management") == ["10.20.0.11/24"]
 
 
 @needs_root

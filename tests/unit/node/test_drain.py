@@ -9,9 +9,11 @@ import pytest
 from lxml import etree
 from tests.waiting import await_that
 
-from quorate.node import source
+from quorate.services.before_stop import FOLDER, before_stop
 
-pytestmark = pytest.mark.needs("cibadmin", "ss")
+from .agents import script
+
+pytestmark = pytest.mark.needs("cibadmin", "crm_resource", "ss")
 STANDBY = ("ctl1", "standby", "on")
 
 
@@ -24,18 +26,24 @@ def server():
             yield connection
 
 
-def drain(folder, server, attribute, *, quorum="1", limit=60):
-    """Starts it on ctl1. `attribute` is a node, a name and a value."""
+def drain(folder, server, attribute, *, quorum="1", limit=60, command=()):
+    """Starts it on ctl1. `attribute` is a node, a name and a value. `command` has options of crm_resource."""
     node, name, value = attribute
     cib = etree.parse(Path(__file__).parent / "cibs/whole.xml").getroot()
-    cib.set("have-quorum", quorum)
+    cib.attrib.update({"have-quorum": quorum, "validate-with": "pacemaker-3.9", "crm_feature_set": "3.16.1"})
     values = etree.SubElement(cib.find(f"configuration/nodes/node[@uname='{node}']"), "instance_attributes", id="set")
     etree.SubElement(values, "nvpair", id="value", name=name, value=value)
     (folder / "cib.xml").write_bytes(etree.tostring(cib))
-    script = source("drain.sh").replace("NOTICE=3", "NOTICE=0").replace("LIMIT=15", f"LIMIT={limit}")
+    variables = {"PATH": os.environ["PATH"], "CIB_file": str(folder / "cib.xml")}
+    if command:
+        subprocess.run(["crm_resource", *command], env=variables, check=True, capture_output=True)
+    (folder / "before-stop").mkdir()
+    for file in before_stop("volume", "drain.sh", str(server.getsockname()[1]), "0"):
+        text = file.content[0].replace(FOLDER, str(folder)).replace("LIMIT=15", f"LIMIT={limit}")
+        script(Path(file.path.replace(FOLDER, str(folder))), text)
     return subprocess.Popen(
-        ["sh", "-c", script, "sh", str(server.getsockname()[1]), folder / "leaving"],
-        env={"PATH": os.environ["PATH"], "CIB_file": str(folder / "cib.xml"), "OCF_RESKEY_CRM_meta_on_node": "ctl1"},
+        [folder / "before-stop/volume", folder / "leaving"],
+        env=variables | {"OCF_RESKEY_CRM_meta_on_node": "ctl1", "OCF_RESOURCE_INSTANCE": "database-address"},
     )
 
 
@@ -67,3 +75,19 @@ def test_a_stop_after_a_failure_does_not_wait(tmp_path, server, attribute, quoru
     with drain(tmp_path, server, attribute, quorum=quorum) as draining:
         assert draining.wait(20) == 0
     assert not (tmp_path / "leaving").exists()
+
+
+@pytest.mark.parametrize(
+    ("command", "is_planned"),
+    [
+        ("--ban --resource database-address --node ctl1", True),
+        ("--ban --resource database-address --node ctl1 --lifetime PT1H", True),
+        ("--move --resource database-address --node ctl3", True),
+        ("--ban --resource database-address --node ctl2", False),
+        ("--ban --resource database-mariadb --node ctl1", False),
+    ],
+)
+def test_a_ban_or_move_of_the_resource_is_planned(tmp_path, server, command, is_planned):
+    with drain(tmp_path, server, ("ctl1", "standby", "off"), limit=0, command=command.split()) as draining:
+        assert draining.wait(20) == 0
+    assert (tmp_path / "leaving").exists() is is_planned

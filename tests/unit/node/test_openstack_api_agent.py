@@ -295,3 +295,16 @@ def test_bad_parameters(tmp_path: Path, parameter: str, value: str) -> None:
 def test_metadata(tmp_path: Path) -> None:
     parameters = {"unit", "url", "statuses", "answer_timeout", "stands_on", "workers"}
     agents.describes_itself(installed(tmp_path, "openstack_api"), "openstack-api", parameters)
+
+
+def test_a_stop_runs_the_resources_program_first_and_ends_one_that_hangs(agent: Agent, unit: Path) -> None:
+    text = agent.path.read_text().replace("/usr/lib/quorate/before-stop/", f"{unit}/before-")
+    agent.path.write_text(text.replace("/run/quorate-", f"{unit}/"))
+    program = f'#!/bin/sh\ntouch "$1"\nkill -0 $(cat {unit}/pid) && ls "$1" >{unit}/seen\nexec sleep 60\n'
+    script(unit / "before-identity-api", program)
+    running(agent, unit)
+    stopped = agent("stop", OCF_RESOURCE_INSTANCE="identity-api", OCF_RESKEY_CRM_meta_timeout="9000")
+    assert (stopped.returncode, process(unit)) == (SUCCESS, None)
+    assert "requests may be cut off" in stopped.stderr
+    assert (unit / "seen").read_text() == f"{unit}/leaving-identity-api\n"
+    assert not (unit / "leaving-identity-api").exists()

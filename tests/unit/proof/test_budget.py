@@ -153,7 +153,8 @@ def test_a_dependent_service_is_down_as_long_as_its_dependency() -> None:
     services = of_design(work_out(cluster), evidence.pacemaker)
     own = [each for service in services for each in budgets(evidence, service, 60)]
     found = {(each.service, each.failure): each for each in with_dependencies(own, services)}
-    assert found["identity", "link"].expected == found["database", "link"].expected
+    assert found["identity", "node"].expected == found["database", "node"].expected
+    assert found["identity", "link"].parts[0].seconds == found["database", "link"].expected, "its address moves later"
     assert "database" in found["identity", "link"].parts[0].name
     assert found["database", "link"].expected > found["database", "node"].expected
     first, *own_steps = found["image", "link"].parts

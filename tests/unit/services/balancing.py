@@ -123,6 +123,8 @@ class Balancer:
         (folder / "hold.lua").write_text(node.source("hold_requests.lua"))
         text = text.replace(front.HOLD, str(folder / "hold.lua")).replace("lua.hold 45 ", f"lua.hold {hold} ")
         text = re.sub(r"(?m)^    (log /dev/log|chroot|user|group) .*\n", "", text)
+        self.socket = folder / "socket"
+        text = text.replace(front.SOCKET, str(self.socket))
         text = plain_servers.add(text, {server.address for server in plain})
         text = text.replace(front.CERTIFICATE, str(folder / "tls/front.pem"))
         text = text.replace(front.INTERNAL_CA, str(self.trusted))

@@ -11,6 +11,7 @@ from tests.waiting import await_that
 
 from quorate.cluster.model import Cluster
 
+from .balancing import Balancer
 from .blueprints import part
 from .test_api_tls import Api
 
@@ -44,3 +45,22 @@ def test_a_server_finishes_its_requests_before_it_stops(whole: Cluster, tmp_path
             (tmp_path / "may end").touch()
             assert client.recv(1024).startswith(b"HTTP/1.0 200 ")
             stop.join()
+
+
+@pytest.mark.needs("haproxy")
+def test_before_a_planned_stop_a_server_keeps_its_requests_and_gets_no_more(
+    whole: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    folder = tmp_path / "api"
+    entry = ENTRY.replace("while not", 'while environ["PATH_INFO"] == "/v3" and not')
+    with contextlib.closing(Api(folder, part("identity", whole), "identity", entry)) as api:
+        monkeypatch.setattr(Balancer, "trusted", folder / "tls/ca.pem", raising=False)
+        with contextlib.closing(Balancer(tmp_path, whole, [api])) as balancer, balancer.connect() as client:
+            client.sendall(b"POST /v3 HTTP/1.0\r\nContent-Length: 0\r\n\r\n")
+            (folder / "leaving-identity-api").touch()
+            await_that(lambda: balancer.status("s0") == "NOLB")
+            assert balancer.ask().startswith(b"HTTP/1.1 503 "), "there is no other server"
+            (folder / "may end").touch()
+            assert b" 200 " in client.recv(1024)
+            (folder / "leaving-identity-api").unlink()
+            await_that(lambda: balancer.status("s0") == "UP")

@@ -80,7 +80,7 @@ class Api:
         ini = ini.replace(f"/etc/quorate/tls/{name}.pem", str(folder / f"tls/{name}.pem"))
         ini = re.sub(r"(?m)^wsgi-file = .*$", f"wsgi-file = {folder}/entry.py", ini)
         ini = re.sub(r"(?m)^env = .*\n", "", ini) + f"pythonpath = {folder}\n"
-        (folder / "api.ini").write_text(ini)
+        (folder / "api.ini").write_text(ini.replace("/run/quorate-", f"{folder}/"))
         self._log = folder / "log"
         with self._log.open("w") as log:
             self._process = subprocess.Popen(["uwsgi-core", "--ini", folder / "api.ini"], stdout=log, stderr=log)

@@ -18,6 +18,7 @@ from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
+from quorate.node import drain_address
 from quorate.services import front, memcached, plain_servers
 from quorate.services.parts import Backend, Clone, Order, Reach
 
@@ -43,6 +44,31 @@ def servers() -> Iterator[list[Server]]:
     yield servers
     for server in servers:
         server.close()
+
+
+@needs_haproxy
+def test_before_the_address_moves_a_response_ends_its_connection(
+    cluster: Cluster, servers: list[Server], tmp_path: Path
+) -> None:
+    with contextlib.closing(Balancer(tmp_path, cluster, servers)) as balancer:
+        for leaving in (True, False):
+            with balancer.connect() as connection:
+                connection.sendall(b"GET /v3 HTTP/1.1\r\nHost: x\r\n\r\n")
+                assert b"connection: close" not in _response(connection)
+                drain_address.close_after_response(str(balancer.socket), wanted=leaving)
+                connection.sendall(b"GET /v3 HTTP/1.1\r\nHost: x\r\n\r\n")
+                assert (b"connection: close" in _response(connection)) is leaving
+                assert not leaving or connection.recv(1) == b""
+            drain_address.close_after_response(str(balancer.socket), wanted=False)
+
+
+def _response(connection: socket.socket) -> bytes:
+    whole = b""
+    while not whole.endswith(b"\r\n\r\nok"):
+        piece = connection.recv(65536)
+        assert piece, whole
+        whole += piece
+    return whole
 
 
 @needs_haproxy
