@@ -66,6 +66,20 @@ def test_another_host_continues_the_schedule_and_any_second_comes_back(
         await_copy(site, maker, time.time())
 
 
+@pytest.mark.long
+@pytest.mark.timeout(3600)
+def test_one_server_continues_with_the_vote_of_an_arbitrator(tmp_path_factory: pytest.TempPathFactory) -> None:
+    folder = tmp_path_factory.mktemp("arbitrator")
+    example = folder / "example.yaml"
+    example.write_text((EXAMPLES / "galera.yaml").read_text().replace("galera}", "galera, arbitrator: ctl3}"))
+    for site in lab(folder / "galera.yaml", example):
+        site.quorate("apply")
+        assert "ctl3 arbitrator" in site.quorate("status").stdout
+        assert_quick_without_changes(site)
+        for target in ("active:database", "ctl3", "all"):
+            site.quorate("drill", "power-loss", "--on", target, "--rate", "20")
+
+
 def _sql(site: Site, node: str, statements: str) -> str:
     return site.on(node, "mariadb", "--skip-column-names", "--batch", "--execute", statements).strip()
 

@@ -90,6 +90,8 @@ def show(design: Design, state: State, missing: list[str], compute: Mapping[str,
         if service.servers:
             servers = {host: state.servers.get(host) for host in service.hosts}
             replicas = "\n".join(f"{host} {_server(each)}" for host, each in servers.items())
+        if service.arbitrator:
+            replicas += f"\n{service.arbitrator} {_arbitrator(state.has_arbitrator())}"
         # If clients can use any instance, the service is active on all of them.
         active = (state.active.get(service.name) or "nowhere",)
         places = active if service.servers else instances.get(service.active_resource, active)
@@ -158,6 +160,10 @@ def _replica(side: Replica) -> str:
 
 def _server(server: GaleraState | None) -> str:
     return _good(server.state or "down", server.healthy) if server else _good("unknown", False)
+
+
+def _arbitrator(is_member: bool | None) -> str:
+    return _good({True: "arbitrator", False: "arbitrator down", None: "unknown"}[is_member], bool(is_member))
 
 
 def _good(text: str, well: bool) -> str:

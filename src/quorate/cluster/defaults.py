@@ -290,10 +290,15 @@ def _database(
     path = ("services", "database")
     replicated_by = worked.choose((*path, "replicated_by"), written.replicated_by, "drbd", "needs two copies only")
     count, why = (3, "the first three nodes") if replicated_by == "galera" else (2, "the first two nodes")
+    arbitrator = None
+    if replicated_by == "galera" and written.arbitrator:
+        arbitrator = worked.choose((*path, "arbitrator"), written.arbitrator, "", "")
+        count, why, nodes = 2, "the first two other nodes", [each for each in nodes if each != arbitrator]
     on = worked.choose((*path, "on"), written.on, tuple(nodes[:count]), why)
     if written.on is None and len(on) < count:
         worked.unknown.add((*path, "on"))
     return Database(
+        arbitrator=arbitrator,
         engine=worked.choose((*path, "engine"), written.engine, "mariadb", ONLY_ONE),
         replicated_by=replicated_by,
         on=on,

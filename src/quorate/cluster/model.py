@@ -138,6 +138,8 @@ class Database(Model):
     backup: Backup | None = None
     settings: dict[str, Any] = {}
     """MariaDB's variables, as written."""
+    arbitrator: str | None = None
+    """With `galera` on two nodes: the third member, which has a vote and no data."""
 
 
 class Messaging(Model):

@@ -124,6 +124,7 @@ class WrittenDatabase(Written):
     engine: Annotated[str | None, BeforeValidator(word("mariadb"))] = None
     replicated_by: Annotated[str | None, BeforeValidator(word("drbd", "galera"))] = None
     on: Replicas = None
+    arbitrator: Name = None
     size: Size = None
     vip: Address = None
     port: Port = None

@@ -25,6 +25,7 @@ def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
         _at_least_one_service,
         _placed_on_declared_nodes,
         _placed_on_enough_nodes,
+        _arbitrator_is_a_third_node,
         _volume_keys_have_a_volume,
         _bucket_keys_have_a_bucket,
         _schedules_can_be_kept,
@@ -66,10 +67,18 @@ def _placed_on_enough_nodes(written: WrittenCluster, cluster: Cluster) -> Iterat
             what = f"a DRBD volume needs exactly two nodes, not {'one twice' if twice else count}"
             means = "DRBD 8.4 replicates to exactly one peer."
             yield Problem("drbd-pair", path, what, means, "List two nodes.", also=also)
+        elif isinstance(service, Database) and service.arbitrator:
+            if count != 2 or twice:
+                what = f"an arbitrator needs exactly two nodes with data, not {'one twice' if twice else count}"
+                means = "Two of three members are a majority. A fourth one adds no fault tolerance."
+                also = (*also, ("services", name, "arbitrator"))
+                yield Problem("galera-nodes", path, what, means, "List two nodes, or remove `arbitrator`.", also=also)
         elif isinstance(service, Database) and not on_volume and (count != 3 or twice):
             what = f"a Galera cluster needs exactly three nodes, not {'one twice' if twice else count}"
             means = "Two of three servers are a majority, and continue when one is lost."
-            yield Problem("galera-nodes", path, what, means, "List three nodes.", also=also)
+            yield Problem(
+                "galera-nodes", path, what, means, "List three nodes, or two and `arbitrator: NODE`.", also=also
+            )
         elif isinstance(service, Messaging) and not on_volume and (count < 3 or count % 2 == 0):
             nodes = f"{count} node{'s' if count > 1 else ''}"
             yield Problem(
@@ -83,6 +92,30 @@ def _placed_on_enough_nodes(written: WrittenCluster, cluster: Cluster) -> Iterat
         elif isinstance(service, Api) and count < 2:
             what, means = f"{name} runs on only one node", "If that node fails, the service is down until it is back."
             yield Problem("one-instance", path, what, means, "List two or more nodes.", also=also)
+
+
+def _arbitrator_is_a_third_node(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
+    given, database = written.services.database, cluster.services.database
+    if not given or not database or not (node := given.arbitrator):
+        return
+    above: Path = ("services", "database")
+    path = (*above, "arbitrator")
+    if database.replicated_by != "galera":
+        yield Problem(
+            "key-unused",
+            path,
+            "`arbitrator` has no effect on a DRBD volume",
+            todo="Remove it, or write `replicated_by: galera`.",
+            also=((*above, "replicated_by"),),
+            at_key=True,
+            severity=Severity.WARNING,
+        )
+    elif node not in cluster.nodes:
+        what = f"the arbitrator is placed on {quoted(node)}, which isn't declared under `nodes`"
+        yield Problem("undeclared-node", path, what, todo=suggestion(node, cluster.nodes), also=(("nodes",),))
+    elif node in database.on:
+        what, means = f"{node} has both a server and the arbitrator", "Its failure would take two of the three votes."
+        yield Problem("galera-nodes", path, what, means, "Name a node that isn't in `on`.", also=((*above, "on"),))
 
 
 def _volume_keys_have_a_volume(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:

@@ -151,6 +151,8 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
     if isinstance(service, Database | Messaging):
         spelled |= {"replicated_by": service.replicated_by}
     spelled |= {"on": list(service.on)}
+    if isinstance(service, Database) and service.arbitrator:
+        spelled |= {"arbitrator": service.arbitrator}
     if isinstance(service, Image | BlockStorage) and (store := service.store):
         spelled |= {"store": store.kind if store.kind == "drbd" else {store.kind: store.options}}
     if isinstance(service, Database | Messaging | Image | BlockStorage):

@@ -283,6 +283,8 @@ class GaleraState:
     """What its start waits for, as a clause; or empty."""
     unknown: tuple[str, ...] = ()
     """The nodes that it waits for, because they may have newer data."""
+    members: int = 0
+    """The number of members that it is connected with, including itself and an arbitrator. 0: unknown."""
 
 
 @dataclass(frozen=True)

@@ -130,7 +130,8 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
 
 
 def _galera(found: Mapping[str, Any]) -> GaleraState:
-    return GaleraState(found["healthy"], found["state"], found.get("waits", ""), tuple(found.get("unknown", ())))
+    waits, unknown = found.get("waits", ""), tuple(found.get("unknown", ()))
+    return GaleraState(found["healthy"], found["state"], waits, unknown, found.get("members", 0))
 
 
 def _keys(found: Mapping[str, Any]) -> KeysState:

@@ -9,7 +9,7 @@ A cluster is ready if it survives any single failure. That needs:
 - every unit that systemd should keep running
 - a socket at the address and port of each service that runs on one node
 - no OpenStack service that is still starting
-- all data on each server of a Galera cluster
+- all data on each server of a Galera cluster, and the vote of its arbitrator
 - no ban that isn't part of the design, and nothing disabled, such as fencing
 
 One cause gives one sentence. Without power, a node also lacks its links, its instances of each service and its side of
@@ -31,7 +31,7 @@ from quorate.live.reading import ALL_STOPPED, read
 from quorate.live.state import NodeState, State
 from quorate.node.galera_start import WITHOUT
 from quorate.progress import Say
-from quorate.services import messaging
+from quorate.services import galera_members, messaging
 
 TIMEOUT = 180.0
 INTERVAL = 2.0
@@ -70,6 +70,7 @@ def faults(design: Design, state: State) -> list[str]:
         *_sockets(design, state),
         *(f"{unit} is still starting on {host}." for host, units in state.starting.items() for unit in units),
         *_servers(design, state),
+        *_arbitrator(design, state),
         *_brokers(design, state),
         *(f"A failed action: {action}." for action in shown),
         *(f"{sentence}." for sentence in (*replicas.unexplained_bans(design, state, absent), *withheld)),
@@ -178,6 +179,18 @@ def _servers(design: Design, state: State) -> Iterator[str]:
             yield f"MariaDB on {host} waits: {server.waits}."
         else:
             yield f"MariaDB on {host} is getting its data from another node{server.state and f' ({server.state})'}."
+
+
+def _arbitrator(design: Design, state: State) -> Iterator[str]:
+    """An arbitrator that should be a member. A lost node and a stopped unit have sentences of their own."""
+    host = design.services["database"].arbitrator if state.servers else ""
+    if not host or state.has_arbitrator() is not False:
+        return
+    if state.nodes[host].reachable and galera_members.UNIT not in state.units_down.get(host, ()):
+        yield (
+            f"The database's arbitrator on {host} isn't connected, so the failure of one server stops the other. "
+            f"`journalctl -u {galera_members.UNIT}` there shows why."
+        )
 
 
 def _brokers(design: Design, state: State) -> Iterator[str]:

@@ -130,6 +130,11 @@ class State:
     image_copies: Mapping[str, Backups] = field(default_factory=dict)
     """By host of the images: its last attempt to copy new ones to the backups."""
 
+    def has_arbitrator(self) -> bool | None:
+        """Whether a Galera cluster has more members than healthy servers. None if no server can tell."""
+        counts = [each.members for each in self.servers.values() if each.healthy and each.members]
+        return max(counts) > len(counts) if counts else None
+
     def started(self, id_: str) -> tuple[str, ...]:
         """The nodes on which a resource, or an instance of it, is started or promoted."""
         found = (each for each in self.resources if each.id == id_ and not each.failed)

@@ -46,7 +46,10 @@ LEAVING = "/run/quorate-galera-leaving"
 """The resource agent creates this file while it stops the server."""
 DONOR, SYNCED = "2", "4"
 """Values of `wsrep_local_state`."""
-VARIABLES = ("wsrep_cluster_status", "wsrep_local_state", "wsrep_local_state_comment", "wsrep_ready", "wsrep_connected")
+VARIABLES = (
+    *("wsrep_cluster_status", "wsrep_cluster_size", "wsrep_connected"),
+    *("wsrep_local_state", "wsrep_local_state_comment", "wsrep_ready"),
+)
 QUERY = f"SHOW GLOBAL STATUS WHERE Variable_name IN {VARIABLES}"
 
 CAPABILITIES = 0x0200 | 0x8000 | 0x80000
@@ -145,7 +148,7 @@ class Watch(threading.Thread):
             "primary": primary,
             "state": found.get("wsrep_local_state_comment", ""),
         }
-        return state if found else state | noted(self.note)
+        return state | ({"members": int(found["wsrep_cluster_size"])} if found else noted(self.note))
 
 
 def noted(path: str) -> "dict[str, Any]":

@@ -16,6 +16,8 @@ Its promotion ends when the server has all data. This may take hours, in which P
 cluster. And it runs the server outside of systemd, where `apply` and drills don't find it. Like that agent,
 `quorate.node.galera_start` begins the cluster with the newest data.
 
+With an arbitrator, two hosts have a server, and the third has only a vote (`galera_members`).
+
 Several servers could execute statements at the same time. But then transactions fail with deadlocks at their commit,
 and OpenStack's services repeat only a few of them. That happens only in the moment of a planned switch-over, in which
 the last transactions end on the old writer (`quorate.node.galera_server`).
@@ -25,9 +27,10 @@ from quorate import node
 from quorate.cluster.model import Cluster, Database
 from quorate.node import marks
 from quorate.services import database as mariadb
-from quorate.services import database_settings, front
+from quorate.services import database_settings, front, galera_members
 from quorate.services.agents import agent_files
 from quorate.services.backup_schedule import schedule
+from quorate.services.galera_members import REPLICATION_PORT
 from quorate.services.only_on import only_on
 from quorate.services.parts import Clone, File, Listener, Location, Part, Reach, ServiceDesign, Unit, join
 
@@ -41,14 +44,13 @@ NOTE = "/run/mysqld/quorate-galera.json"
 START, STATE = "/usr/lib/quorate/galera-start", "/usr/lib/quorate/galera-state"
 STATE_UNIT = "quorate-galera-state.service"
 ACCOUNTS = "/etc/quorate/galera.sql"
-ROUTER_SOCKET = "/run/haproxy/quorate.sock"
-REPLICATION_PORT, INCREMENT_PORT, TRANSFER_PORT = 4567, 4568, 4444
-"""Galera's own ports, for all changes and for missed ones, and that of the program that copies all data."""
+INCREMENT_PORT, TRANSFER_PORT = 4568, 4444
+"""Galera's port for missed changes, and that of the program that copies all data."""
 STATE_PORT, PEERS_PORT = 4570, 4571
 
 
 def blueprint(database: Database, cluster: Cluster) -> Part:
-    """The whole service on the three hosts of `database.on`."""
+    """The whole service on the hosts of `database.on`, and the arbitrator."""
     own = database_settings.read(database.settings)
     servers = {host: f"{cluster.internal_address(host)}:{database.port}" for host in database.on}
     meta = {"interleave": "true", "ordered": "false", "clone-max": str(len(database.on)), "clone-node-max": "1"}
@@ -66,6 +68,7 @@ def blueprint(database: Database, cluster: Cluster) -> Part:
                 listeners={host: _listeners(host, database, cluster) for host in cluster.nodes},
                 balancing={host: (routing(host, servers, database, cluster),) for host in cluster.nodes},
             ),
+            galera_members.arbitrator(database, cluster, _states(database, cluster).values()),
             schedule(database, cluster, mariadb.UNIT, mariadb.SOCKET, _states(database, cluster)),
         ]
     )
@@ -75,8 +78,8 @@ def _address_away_from_writer(database: Database) -> tuple[Location, ...]:
     """Prefers the later hosts for the address, because HAProxy chooses the first one as the writer."""
     return tuple(
         Location(f"{mariadb.ADDRESS}-prefers-{host}", mariadb.ADDRESS, host, str(score))
-        for score, host in enumerate(database.on)
-        if score
+        for score, host in enumerate((*database.on, database.arbitrator))
+        if score and host
     )
 
 
@@ -98,6 +101,7 @@ def _service_design(database: Database, cluster: Cluster) -> ServiceDesign:
         variables=mariadb.VARIABLES | dict(database_settings.read(database.settings).dynamic),
         address_resource=mariadb.ADDRESS,
         servers=_states(database, cluster),
+        arbitrator=database.arbitrator or "",
         backup_every=mariadb.backup_interval(database),
     )
 
@@ -146,24 +150,11 @@ GRANT RELOAD, PROCESS, LOCK TABLES, BINLOG MONITOR ON *.* TO mysql@localhost;
 def configuration(host: str, database: Database, cluster: Cluster) -> str:
     """MariaDB's settings that differ from Debian's.
 
-    By default the others notice a lost server after 5 s (`evs.suspect_timeout`), and execute no commit until then.
-    `evs.keepalive_period` may be a third of that at most, or the server doesn't start. The servers agree on the new
-    members only when one of them repeats its proposal, by default after another second (`evs.join_retrans_period`).
-
     `galera_start` replaces `pc.recovery` for the start of all servers. It stays on for killed servers that come back to
     one that still runs.
     """
     own = cluster.internal_address(host)
     others = [each for each in reversed(database.on) if each != host]
-    provider = {
-        **dict.fromkeys(("socket.ssl_cert", "socket.ssl_key", "socket.ssl_ca"), mariadb.CERTIFICATE),
-        "gmcast.listen_addr": f"ssl://{own}:{REPLICATION_PORT}",
-        "gmcast.peer_timeout": "PT1S",
-        "evs.suspect_timeout": "PT1S",
-        "evs.keepalive_period": "PT0.3S",
-        "evs.inactive_check_period": "PT0.1S",
-        "evs.join_retrans_period": "PT0.1S",
-    }
     return f"""\
 [mariadbd]
 bind-address                   = {own}
@@ -176,10 +167,10 @@ datadir                        = {DATA}
 wsrep-on                       = ON
 wsrep-provider                 = /usr/lib/galera/libgalera_smm.so
 wsrep-cluster-name             = {cluster.name}
-wsrep-cluster-address          = gcomm://{",".join(str(cluster.internal_address(each)) for each in database.on)}
+wsrep-cluster-address          = {galera_members.servers(database, cluster)}
 wsrep-node-name                = {host}
 wsrep-node-address             = {own}
-wsrep-provider-options         = "{";".join(f"{name}={value}" for name, value in provider.items())}"
+wsrep-provider-options         = "{galera_members.options(f"{own}:{REPLICATION_PORT}", mariadb.CERTIFICATE)}"
 # While a server catches up, the others write only as fast as it does.
 wsrep-slave-threads            = 4
 # Just after a change of the writer, a read would otherwise miss the last commits of the other server.
@@ -278,8 +269,6 @@ def routing(host: str, servers: dict[str, str], database: Database, cluster: Clu
     return f"""
 global
     localpeer {host}
-    # Shows and changes the writer.
-    stats socket {ROUTER_SOCKET} mode 600 level admin
 
 peers database
 {peers}

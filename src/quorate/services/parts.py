@@ -393,6 +393,8 @@ class ServiceDesign:
     `ADDRESS:PORT` that tells the server's state."""
     address_resource: str = ""
     """The resource of its address, if that may be on another node than the active one."""
+    arbitrator: str = ""
+    """The host that has a vote beside the `servers`, if there is one."""
 
     @property
     def socket(self) -> str:

@@ -23,6 +23,7 @@ def message(text: str) -> str:
     return str(caught.value)
 
 
+GALERA = "database: {{replicated_by: galera, {}}}"
 MINIMAL = """\
 cluster: lab
 nodes: [ctl1, ctl2, ctl3]
@@ -200,6 +201,9 @@ def test_a_valid_file_has_no_findings() -> None:
         ((4, "unknown-word"), MINIMAL.replace("database:", "database: {engine: oracle}")),
         ((4, "unknown-word"), MINIMAL.replace("database:", "database: {replicated_by: ceph}")),
         ((4, "galera-nodes"), MINIMAL.replace("database:", "database: {replicated_by: galera, on: [ctl1, ctl2]}")),
+        ((4, "galera-nodes"), MINIMAL.replace("database:", GALERA.format("on: [ctl1, ctl2], arbitrator: ctl2"))),
+        ((4, "galera-nodes"), MINIMAL.replace("database:", GALERA.format("on: [ctl1], arbitrator: ctl2"))),
+        ((4, "undeclared-node"), MINIMAL.replace("database:", GALERA.format("arbitrator: ctl4"))),
         ((4, "bad-unit"), MINIMAL.replace("database:", "database: {size: 2GB}")),
         ((4, "bad-unit"), MINIMAL.replace("database:", "database: {size: 2}")),
         ((4, "bad-unit"), MINIMAL.replace("database:", "database: {size: -2GiB}")),

@@ -54,3 +54,17 @@ def test_the_active_node_is_the_one_to_which_haproxy_sends_clients(design: Desig
 def test_a_server_without_all_data_is_reported(design: Design, server: GaleraState, complaint: str | None) -> None:
     found = [line for line in unmet(design, state(design, {}, {"ctl2": server})) if line.startswith("MariaDB on")]
     assert [line.endswith(complaint) for line in found] == [True] if complaint else not found
+
+
+@pytest.mark.parametrize(
+    ("members", "is_member"),
+    [((3, 3), True), ((2, 3), True), ((2, 2), False), ((2,), True), ((1,), False), ((), None)],
+)
+def test_an_arbitrator_without_a_vote_is_reported(members: tuple[int, ...], is_member: bool | None) -> None:
+    text = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: galera, arbitrator: ctl3}}\n"
+    design = work_out(load(text, "lab.yaml"))
+    servers = {f"ctl{number}": GaleraState(True, "Synced", members=each) for number, each in enumerate(members, 1)}
+    found = state(design, {}, servers)
+    assert found.has_arbitrator() is is_member
+    found = dataclasses.replace(found, units_down={})
+    assert any("arbitrator on ctl3 isn't connected" in line for line in unmet(design, found)) is (is_member is False)

@@ -73,7 +73,7 @@ class Router:
         assert isinstance(text, str)
         text = re.sub(r"(?m)^    (log /dev/log|chroot|user|group) .*\n", "", text)
         text = text.replace("10.20.0.20:", f"{self.address}:").replace("10.20.0.", NETWORK)
-        text = text.replace(galera.ROUTER_SOCKET, str(self.socket))
+        text = text.replace(front.SOCKET, str(self.socket))
         # On a busy machine, a healthy server may need longer than half a second.
         text = re.sub(r"timeout (check|connect) \w+", r"timeout \1 10s", text)
         text = text.replace(f":{front.STATISTICS_PORT}", f":{ports.free_port()}")
@@ -219,3 +219,14 @@ def test_pacemaker_runs_a_server_on_each_host_and_moves_only_the_address(cluster
     assert "promotable" not in servers.meta
     addresses = [each.id for each in design.resources if each.primitive.agent == "ocf:quorate:address"]
     assert addresses == ["database-address"]
+
+
+def test_an_arbitrator_has_no_server_and_is_the_first_choice_for_the_address() -> None:
+    text = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: galera, arbitrator: ctl1}}\n"
+    design = work_out(load(text, "lab.yaml"))
+    assert list(design.services["database"].servers) == ["ctl2", "ctl3"]
+    packages = {name: set(host.packages) for name, host in design.hosts.items()}
+    assert [name for name in HOSTS if "galera-arbitrator-4" in packages[name]] == ["ctl1"]
+    assert [name for name in HOSTS if "mariadb-server" in packages[name]] == ["ctl2", "ctl3"]
+    scores = {each.node: int(each.score) for each in design.constraints if "address-prefers" in each.id}
+    assert max(scores, key=scores.get) == "ctl1"

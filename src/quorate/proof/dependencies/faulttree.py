@@ -122,8 +122,9 @@ class Builder(Hardware):
         children = [self.quorum()]
         children += [self.service(other) for other in DEPENDS_ON.get(name, ()) if other in declared]
         match service:
-            case Database(replicated_by="galera", on=on, vip=vip):
-                children += [*self.routed(name, on, self._network_of(vip)), *self._gateway(self._network_of(vip))]
+            case Database(replicated_by="galera", on=on, vip=vip, arbitrator=arbitrator):
+                network = self._network_of(vip)
+                children += [*self.routed(name, on, network, arbitrator), *self._gateway(network)]
             case Database(on=on, vip=vip):
                 children += [*self.pair(name, on, self._network_of(vip)), *self._gateway(self._network_of(vip))]
             case Messaging(replicated_by="drbd", on=on, vip=vip):
@@ -232,9 +233,9 @@ class Builder(Hardware):
         words = f"{name} has no majority of its {kind}"
         return self.gate(f"brokers {name}", words, hosts, len(hosts) - len(hosts) // 2, code="replicas-together")
 
-    def routed(self, name: str, on: Sequence[str], network: Network) -> Iterator[str]:
-        """A majority of servers, of which HAProxy has chosen one, behind an address on any node."""
-        yield self.brokers(name, on)
+    def routed(self, name: str, on: Sequence[str], network: Network, arbitrator: str | None) -> Iterator[str]:
+        """A majority of members, of whose servers HAProxy has chosen one, behind an address on any node."""
+        yield self.brokers(name, (*on, arbitrator) if arbitrator else on, "members")
         yield from self.address(f"{name}-address", f"the address of {name}", ADDRESS, network)
         internal = self.cluster.networks_for(Use.SSH)[0].name
         self.active[name] = tuple(on)
