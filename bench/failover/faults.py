@@ -10,6 +10,7 @@ import json
 from collections.abc import Awaitable, Callable
 
 from bench.failover.configuration import Configuration
+from bench.failover.configurations.quorate import WITH_APIS
 from bench.shared.client import NAME
 from bench.shared.place import Place
 
@@ -124,7 +125,7 @@ def applies(configuration: Configuration, fault: str) -> bool:
         return configuration.counterpart == "quorate-drbd"
     if fault in AT_ADDRESS:
         return configuration.counterpart == "quorate-galera"
-    return (fault in OTHER_SERVICES) == configuration.counterpart.endswith("-api")
+    return (fault in OTHER_SERVICES) == (configuration in WITH_APIS)
 
 
 def service(fault: str) -> str:
