@@ -1,13 +1,17 @@
 """What each configuration has to offer: how it is set up, and how to find out about its state."""
 
+import dataclasses
 from typing import Protocol
 
 from bench.shared.place import Place
 
 from quorate.cli.site import Site
 from quorate.drill.audit.phases import Signs
-from quorate.drill.faults import Fault
+from quorate.drill.faults import FAULTS, Fault
 from quorate.progress import Progress
+
+STANDBY = dataclasses.replace(FAULTS["standby"], description="{target} is in standby")
+"""Planned work with Pacemaker. It lasts as long as the trial requires."""
 
 
 class Configuration(Protocol):

@@ -8,7 +8,7 @@ The load goes on until everything is redundant again, because the return of a no
 after `RETURN_LIMIT`. With DRBD's defaults a resynchronisation takes a quarter of an hour beside it, as a volume in use
 leaves only 250 KiB/s.
 
-A short trial measures the failover alone: the fault lasts at least `SHORT`, and the load ends with it.
+A short trial measures the failover alone: the fault may end sooner (`lasts`), and the load ends with it.
 """
 
 import asyncio
@@ -58,6 +58,15 @@ class Observed:
     unaided: bool
     """Clients were served again before the fault was healed."""
     record: Record
+
+
+def lasts(injection: Injection) -> float:
+    """The shortest duration of a fault, in seconds.
+
+    An isolation is never shortened. Without fencing, clients still reach the isolated server and seem to be served,
+    until the other nodes start a second one.
+    """
+    return SHORT if injection.short and injection.fault != "active-isolated" else DURATION
 
 
 async def measure(
@@ -129,7 +138,7 @@ async def _observe(
             with progress.phase(fault.description.format(target=target, service=service)) as say:
                 injected = time.time()
                 await fault.inject(tools, target)
-                await asyncio.sleep(SHORT if injection.short else DURATION)
+                await asyncio.sleep(lasts(injection))
                 if not (unaided := await load.steady(STEADY, injected, REPAIR_LIMIT)):
                     say(f"clients are not served within {time.time() - injected:.0f} s")
             if injection.short and unaided:

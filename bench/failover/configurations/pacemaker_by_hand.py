@@ -10,6 +10,7 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from bench.failover.configuration import STANDBY
 from bench.shared import state
 from bench.shared.cluster_files import render
 from bench.shared.place import Place
@@ -18,7 +19,7 @@ from bench.shared.waiting import reach, require
 from quorate import live
 from quorate.cli.site import Site
 from quorate.drill.audit.phases import Signs, completed
-from quorate.drill.faults import FAULTS, Fault
+from quorate.drill.faults import Fault
 from quorate.errors import HostError
 from quorate.hosts import NewFile
 from quorate.live import settling
@@ -48,7 +49,7 @@ class PacemakerByHand:
     cluster_file: str = "database.yaml"
     packages: tuple[str, ...] = ("crmsh",)
     server: str = SERVER
-    planned: Fault = FAULTS["standby"]
+    planned: Fault = STANDBY
 
     def set_up(self, site: Site, progress: Progress) -> None:
         """Configures the nodes, starts the cluster, and waits until nothing is missing."""

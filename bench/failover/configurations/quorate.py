@@ -9,6 +9,7 @@ quorate-galera-api   examples/lab-galera.yaml
 import dataclasses
 from dataclasses import dataclass
 
+from bench.failover.configuration import STANDBY
 from bench.shared.place import Place
 
 from quorate import live
@@ -16,7 +17,7 @@ from quorate.cli import converge
 from quorate.cli.site import Site
 from quorate.drill.audit import phases
 from quorate.drill.audit.phases import Signs
-from quorate.drill.faults import FAULTS, Fault
+from quorate.drill.faults import Fault
 from quorate.live import settling
 from quorate.progress import Progress
 from quorate.services.database import NAME, SERVER
@@ -31,7 +32,7 @@ class Quorate:
     cluster_file: str
     packages: tuple[str, ...] = ()
     server: str = SERVER
-    planned: Fault = FAULTS["standby"]
+    planned: Fault = STANDBY
 
     def set_up(self, site: Site, progress: Progress) -> None:
         """Does what `quorate apply` does."""

@@ -2,8 +2,9 @@ import asyncio
 import re
 
 import pytest
-from bench.failover import faults, visit
+from bench.failover import faults, measuring, visit
 from bench.failover.configurations import CONFIGURATIONS, crmsh, guide_2013, kolla
+from bench.failover.trials import Injection
 from bench.shared.cluster_files import render
 from bench.shared.place import Place
 
@@ -60,6 +61,13 @@ def test_corosync_has_a_link_on_each_network(sites):
         "10.20.0.11",
         "10.22.0.11",
     ]
+
+
+def test_a_short_isolation_outlasts_the_slowest_detection():
+    (token,) = (int(each.split()[1]) / 1000 for each in guide_2013.OPTIONS if each.startswith("token:"))
+    consensus = 1.2 * token
+    assert measuring.lasts(Injection("active-isolated", short=True)) > token + consensus
+    assert measuring.lasts(Injection("power-cut", short=True)) < measuring.lasts(Injection("power-cut"))
 
 
 def test_haproxy_prefers_the_first_server_of_kolla(sites):
