@@ -6,8 +6,13 @@ Progress extends the time limit, as a resynchronisation may take minutes.
 import time
 from collections.abc import Awaitable, Callable, Sequence
 
+from bench.shared.place import Place
+
+from quorate import live
+from quorate.drill.spec import REPAIR_LIMIT
 from quorate.errors import HostError
 from quorate.hosts.waiting import Patience, pause
+from quorate.live import settling
 from quorate.progress import Say
 
 EVERY = 2.0
@@ -50,6 +55,15 @@ async def require(missing: Missing, limit: float, say: Say) -> None:
 async def reach(missing: Missing, limit: float, say: Say) -> None:
     """Waits for the first moment in which nothing is missing. Raises HostError if there is none."""
     _raise(await settled(missing, limit, say, calm_answers=1, every=OFTEN), limit)
+
+
+async def clear_failures(place: Place, missing: Missing) -> None:
+    """Clears Pacemaker's failure history, and waits until nothing is missing. Raises HostError.
+
+    Pacemaker deletes the whole history of a resource with a failure, and reports it as stopped until the next probe.
+    """
+    await settling.clean_up(place.hosts, place.site.design, await live.read(place.hosts, place.site.design))
+    await reach(missing, REPAIR_LIMIT, print)
 
 
 def _raise(missing: Sequence[str], limit: float) -> None:

@@ -14,7 +14,7 @@ from bench.failover.configuration import STANDBY
 from bench.shared import state
 from bench.shared.cluster_files import render
 from bench.shared.place import Place
-from bench.shared.waiting import reach, require
+from bench.shared.waiting import clear_failures, reach, require
 
 from quorate import live
 from quorate.cli.site import Site
@@ -22,7 +22,6 @@ from quorate.drill.audit.phases import Signs, completed
 from quorate.drill.faults import Fault
 from quorate.errors import HostError
 from quorate.hosts import NewFile
-from quorate.live import settling
 from quorate.progress import Progress, Say
 
 VOLUME = "mysql"
@@ -117,7 +116,7 @@ class PacemakerByHand:
 
     async def tidy(self, place: Place) -> None:
         """Clears failed actions and failure counts. Otherwise a resource could be banned after its third failure."""
-        await settling.clean_up(place.hosts, place.site.design, await live.read(place.hosts, place.site.design))
+        await clear_failures(place, lambda: self.missing(place))
 
 
 async def _create_volume(place: Place, say: Say) -> None:

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 from bench.failover.configuration import STANDBY
 from bench.shared.place import Place
+from bench.shared.waiting import clear_failures
 
 from quorate import live
 from quorate.cli import converge
@@ -18,7 +19,6 @@ from quorate.cli.site import Site
 from quorate.drill.audit import phases
 from quorate.drill.audit.phases import Signs
 from quorate.drill.faults import Fault
-from quorate.live import settling
 from quorate.progress import Progress
 from quorate.services.database import NAME, SERVER
 
@@ -53,7 +53,7 @@ class Quorate:
 
     async def tidy(self, place: Place) -> None:
         """Clears Pacemaker's failure history, as a drill does."""
-        await settling.clean_up(place.hosts, place.site.design, await live.read(place.hosts, place.site.design))
+        await clear_failures(place, lambda: self.missing(place))
 
 
 DRBD = Quorate("Quorate, DRBD", "quorate-drbd", "database.yaml")

@@ -9,6 +9,7 @@ from bench.shared.cluster_files import render
 from bench.shared.place import Place
 
 from quorate import live
+from quorate.live import settling
 
 
 @pytest.fixture
@@ -121,3 +122,19 @@ def test_the_next_fault_waits_until_nothing_is_missing(sites, monkeypatch, state
     monkeypatch.setattr(live, "read", read)
     place = Place(sites["crmsh"], sites["crmsh"].hosts())
     assert asyncio.run(CONFIGURATIONS["crmsh"].missing(place)) == missing
+
+
+def test_the_server_is_known_again_after_its_failures_are_cleared(sites, monkeypatch):
+    coming = []
+
+    async def read(_hosts, _design):
+        return coming.pop(0) if coming else running()
+
+    async def clean_up(_hosts, _design, _state):
+        coming.extend([running(server="Stopped")] * 2)  # until the probe has ended
+
+    monkeypatch.setattr(live, "read", read)
+    monkeypatch.setattr(settling, "clean_up", clean_up)
+    place = Place(sites["crmsh"], sites["crmsh"].hosts())
+    asyncio.run(CONFIGURATIONS["crmsh"].tidy(place))
+    assert asyncio.run(CONFIGURATIONS["crmsh"].active(place)) == "ctl1"
