@@ -10,6 +10,7 @@ continues an interrupted run, and one with a higher count adds rounds.
 """
 
 import argparse
+import contextlib
 import subprocess
 import sys
 from collections.abc import Callable, Iterable, Sequence
@@ -100,14 +101,19 @@ def explained(error: QuorateError) -> str:
 
 
 def _visit(module: str, words: Sequence[str]) -> int:
-    """Runs a visit and returns its exit status. Ctrl-C reaches it once, and it removes its lab before it ends."""
+    """Runs a visit and returns its exit status. Ctrl-C reaches it once, and it removes its lab before it ends.
+
+    After Ctrl-C the status is always `INTERRUPTED`: a visit that is still starting dies of the signal instead.
+    """
     argv = [sys.executable, "-m", module, *words]
     with subprocess.Popen(argv, cwd=Path(__file__).parents[2], start_new_session=True) as process:
-        while True:
-            try:
-                return process.wait()
-            except KeyboardInterrupt:
+        with contextlib.suppress(KeyboardInterrupt):
+            return process.wait()
+        while process.returncode is None:
+            with contextlib.suppress(KeyboardInterrupt):
                 process.terminate()
+                process.wait()
+    return INTERRUPTED
 
 
 def main(visit: Visit) -> None:

@@ -1,3 +1,4 @@
+import subprocess
 from functools import partial
 from pathlib import Path
 
@@ -76,6 +77,24 @@ def test_an_interruption_ends_the_run(tmp_path, monkeypatch):
     monkeypatch.setattr(rounds, "_visit", lambda _, words: calls.append(words) or rounds.INTERRUPTED)
     assert not run(tmp_path, 2, ["crmsh", "kolla"], FAULTS, keep=False)
     assert len(calls) == 1
+
+
+def test_an_interruption_of_a_visit_that_is_still_starting_ends_the_run(tmp_path, monkeypatch, capsys):
+    started = []
+
+    class Interrupted(subprocess.Popen):
+        def wait(self, timeout=None):
+            if self not in started:
+                started.append(self)
+                raise KeyboardInterrupt
+            return super().wait(timeout)
+
+    (tmp_path / "starting.py").write_text("import signal; signal.pause()")
+    monkeypatch.setenv("PYTHONPATH", str(tmp_path))
+    monkeypatch.setattr(subprocess, "Popen", Interrupted)
+    assert not rounds.run("starting", tmp_path, 1, ["crmsh", "kolla"], FAULTS, keep=False)
+    assert len(started) == 1
+    assert "left out" not in capsys.readouterr().err
 
 
 def test_a_configuration_gets_only_the_faults_that_it_can_have(tmp_path, visits):
