@@ -103,7 +103,7 @@ def explained(error: QuorateError) -> str:
 def _visit(module: str, words: Sequence[str]) -> int:
     """Runs a visit and returns its exit status. Ctrl-C reaches it once, and it removes its lab before it ends.
 
-    After Ctrl-C the status is always `INTERRUPTED`: a visit that is still starting dies of the signal instead.
+    After Ctrl-C it returns `INTERRUPTED`, also if the visit had no signal handler yet and has another status.
     """
     argv = [sys.executable, "-m", module, *words]
     with subprocess.Popen(argv, cwd=Path(__file__).parents[2], start_new_session=True) as process:
