@@ -29,6 +29,8 @@ galera_arbitrator
 broker_failover lets OpenStack's services leave a broker whose host is off
 database_plugin lets OpenStack's services wait for the database
 transactions    its part that continues a transaction after a failover
+end_requests.lua
+                ends the requests in HAProxy whose server is down
 hold_requests.lua
                 lets requests wait in HAProxy while their only server moves
 compute_api     Nova's APIs, loaded once for all their processes

@@ -13,8 +13,8 @@ The effect of a failed server on clients:
     planned stop         none: it gets no new requests, and the running ones end first (`node/drain.sh`)
     host is down         a delay of `timeout connect` at most, then the request goes to another server
     server hangs         new requests go to another server after `timeout connect`. Those that it has begun hang until
-                         two checks have timed out, 9 s at most, then fail. HAProxy doesn't repeat them, because it
-                         can't know whether they were executed. The client decides.
+                         two checks have timed out, and fail after 13 s at most (`node/end_requests.lua`). HAProxy
+                         doesn't repeat them, because it can't know whether they were executed. The client decides.
     all threads are busy a delay of `timeout queue` at most. That is usual while services wait for the database.
     active server moves  a delay until it is active on another node (`node/hold_requests.lua`). For planned work,
                          running requests end first (`node/drain.sh`). After a failure, those fail that arrive before
@@ -69,6 +69,7 @@ CERTIFICATE = "/etc/quorate/tls/front.pem"
 INTERNAL_CA = "/etc/quorate/tls/internal-ca.pem"
 """The CA of MariaDB and the API servers."""
 HOLD = "/usr/lib/quorate/hold_requests.lua"
+END = "/usr/lib/quorate/end_requests.lua"
 SOCKET = "/run/haproxy/quorate.sock"
 """For commands of root to the running HAProxy."""
 STATISTICS_PORT = 8404
@@ -144,12 +145,13 @@ def _balancers(cluster: Cluster) -> Part:
 
 
 def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections: tuple[str, ...]) -> tuple[File, ...]:
-    certificates = (
+    for_http = (
         File(CERTIFICATE, (Secret("tls-front"),), mode=0o600, restarts=(UNIT,)),
         File(INTERNAL_CA, (Secret("internal-ca"),), restarts=(UNIT,)),
+        File(END, (node.source("end_requests.lua"),), restarts=(UNIT,)),
     )
     return (
-        *(certificates if backends else ()),
+        *(for_http if backends else ()),
         *((File(HOLD, (node.source("hold_requests.lua"),), restarts=(UNIT,)),) if _any_moves(backends) else ()),
         File(CONFIGURATION, (configuration(host, cluster, backends, sections),), restarts=(UNIT,)),
         File(f"/etc/systemd/system/{UNIT}.d/quorate.conf", (DROP_IN,)),
@@ -179,7 +181,8 @@ def configuration(host: str, cluster: Cluster, backends: tuple[Backend, ...], se
     services = "".join(_backend(backend, cluster) for backend in backends)
     services += "".join((OTHER_PROTOCOLS, *sections)) if sections else ""
     most = CONNECTIONS * len(backends) + SECTION_CONNECTIONS * len(sections) + RESERVED_CONNECTIONS
-    scripts = f"    lua-load-per-thread {HOLD}\n" if _any_moves(backends) else ""
+    scripts = f"    setenv QUORATE_CONNECT {_connect_timeout(cluster)}\n    lua-load {END}\n" if backends else ""
+    scripts += f"    lua-load-per-thread {HOLD}\n" if _any_moves(backends) else ""
     return f"{_general(most)}{scripts}{_defaults(cluster)}{_statistics(host, cluster)}{services}"
 
 
@@ -188,8 +191,6 @@ CONNECTIONS = 1000
 SECTION_CONNECTIONS = 2000
 OTHER_PROTOCOLS = "\n# Other protocols than HTTP.\n"
 """The line before the additional sections."""
-CUT_OFF = " on-marked-down shutdown-sessions"
-"""An option of servers: when one fails, its requests end at once."""
 RESERVED_CONNECTIONS = 100
 """Connections reserved for monitors and statistics, so that slow clients can't block them."""
 
@@ -216,8 +217,12 @@ global
 """
 
 
+def _connect_timeout(cluster: Cluster) -> int:
+    return stretched(2, cluster, 5)
+
+
 def _defaults(cluster: Cluster) -> str:
-    limit, often = request_limit(cluster), stretched(2, cluster, 5)
+    limit, often = request_limit(cluster), _connect_timeout(cluster)
     return f"""
 defaults
     mode http
@@ -246,10 +251,9 @@ defaults
     retry-on conn-failure
     option redispatch 1
 
-    # A server is left when two checks in a row have failed; a connection that failed brings the next check forward. It
-    # doesn't count as a failed check itself: the request that tipped the scale would be cut off with the server's
-    # others (shutdown-sessions), instead of going to another one. A check costs a server as much as a request, and
-    # every node checks every server. So there are few while nothing fails.
+    # A server is left when two checks in a row have failed; a connection that failed brings the next check forward.
+    # A check costs a server as much as a request, and every node checks every server. So there are few while nothing
+    # fails.
     default-server check inter {check_interval(cluster)}s fastinter 500ms downinter {often}s fall 2 rise 2 \
 observe layer4 error-limit 1 on-error fastinter
 """
@@ -298,7 +302,7 @@ def _backend(backend: Backend, cluster: Cluster) -> str:
     hold = f"    http-request lua.hold {request_limit(cluster) * 3 // 4} if {{ nbsrv eq 0 }}\n" if backend.moves else ""
     track = f" no-check observe none track {backend.console_of}/{{}}" if backend.console_of else ""
     servers = "".join(
-        f"    server {host} {address}{track.format(host)}{interval}{limit}{tls}{CUT_OFF}\n"
+        f"    server {host} {address}{track.format(host)}{interval}{limit}{tls}\n"
         for host, address in backend.servers.items()
     )
     return f"""

@@ -6,7 +6,7 @@ TLS, and after the restart the others. That holds however a server restarts, als
 
 HAProxy considers every server healthy until its first checks have failed. A server without TLS doesn't answer the
 beginning of a TLS connection, so a request waits for `timeout connect`, and then goes to another server. The weight
-keeps that rare. And the entry with TLS lacks `CUT_OFF`, which would end such a request with the last check.
+keeps that rare.
 
 `quorate.converge.balancing` decides which servers still need the second entry, and removes it afterwards.
 """
@@ -14,7 +14,7 @@ keeps that rare. And the entry with TLS lacks `CUT_OFF`, which would end such a 
 import re
 from collections.abc import Set as AbstractSet
 
-from quorate.services.front import CUT_OFF, OTHER_PROTOCOLS
+from quorate.services.front import OTHER_PROTOCOLS
 
 SERVER = re.compile(r"^    server (\S+) (\S+)(.*)$", re.MULTILINE)
 """A server's name, address and options."""
@@ -34,7 +34,6 @@ def add(configuration: str, addresses: AbstractSet[str]) -> str:
         if address not in addresses:
             return server[0]
         limit = options.partition(" ssl ")[0]
-        encrypted = server[0].removesuffix(CUT_OFF)
-        return f"{encrypted}\n    server {name}-plain {address}{limit} weight 256{CUT_OFF}"
+        return f"{server[0]}\n    server {name}-plain {address}{limit} weight 256"
 
     return SERVER.sub(entries, configuration)

@@ -91,6 +91,10 @@ NETWORK = "127.0.0.2"
 """Stands for the host's address in the cluster's network."""
 
 
+def with_scripts_of_checkout(configuration: str) -> str:
+    return configuration.replace("/usr/lib/quorate/", f"{Path(node.__file__).parent}/")
+
+
 class HasAddress(Protocol):
     """A server behind HAProxy."""
 
@@ -120,8 +124,7 @@ class Balancer:
         addresses = {f"s{number}": server.address for number, server in enumerate(servers)}
         balanced = Backend("identity", self.port, addresses, certificate, "/healthcheck", max_requests=max_requests)
         text = front.configuration("ctl1", cluster, (dataclasses.replace(balanced, moves=bool(hold)),))
-        (folder / "hold.lua").write_text(node.source("hold_requests.lua"))
-        text = text.replace(front.HOLD, str(folder / "hold.lua")).replace("lua.hold 45 ", f"lua.hold {hold} ")
+        text = with_scripts_of_checkout(text).replace("lua.hold 45 ", f"lua.hold {hold} ")
         text = re.sub(r"(?m)^    (log /dev/log|chroot|user|group) .*\n", "", text)
         self.socket = folder / "socket"
         text = text.replace(front.SOCKET, str(self.socket))

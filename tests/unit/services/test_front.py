@@ -7,6 +7,7 @@ import socket
 import subprocess
 import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -22,7 +23,7 @@ from quorate.node import drain_address
 from quorate.services import front, memcached, plain_servers
 from quorate.services.parts import Backend, Clone, Order, Reach
 
-from .balancing import NETWORK, Balancer, Server
+from .balancing import NETWORK, Balancer, Server, with_scripts_of_checkout
 
 pytestmark = pytest.mark.usefixtures("certificates")
 needs_haproxy = pytest.mark.needs("haproxy")
@@ -75,7 +76,7 @@ def _response(connection: socket.socket) -> bytes:
 def test_haproxy_accepts_the_configuration_of_every_node(cluster: Cluster, tmp_path: Path) -> None:
     Authority(tmp_path / "tls", {"front": Names((cluster.front.ip,))}, datetime.now(UTC)).settle()
     for node in cluster.nodes:
-        text = front.configuration(node, cluster, (identity(cluster),))
+        text = with_scripts_of_checkout(front.configuration(node, cluster, (identity(cluster),)))
         text = text.replace(front.CERTIFICATE, str(tmp_path / "tls/front.pem"))
         text = text.replace(front.INTERNAL_CA, str(tmp_path / "tls/ca.pem"))
         text = re.sub(r"(?m)^    (user|group) .*\n", "", text)  # the package's user doesn't exist on this machine
@@ -158,6 +159,38 @@ def test_a_killed_server_costs_no_request(cluster: Cluster, tmp_path: Path, serv
             assert b" 200 " in balancer.ask("POST", "Content-Length: 0\r\n")
         await_that(lambda: balancer.status("s0") == "DOWN")
         assert balancer.status("s1") == "UP"
+
+
+@needs_haproxy
+def test_a_request_that_is_still_connecting_to_a_failed_server_goes_to_another_one(
+    cluster: Cluster, tmp_path: Path
+) -> None:
+    silent, healthy = Server(threads=0), Server(threads=8)
+    with (
+        contextlib.closing(silent),
+        contextlib.closing(healthy),
+        contextlib.closing(Balancer(tmp_path, cluster, [silent, healthy])) as balancer,
+        ThreadPoolExecutor(16) as clients,
+    ):
+        asked = []
+
+        def is_down_after_a_request() -> bool:
+            asked.append(clients.submit(balancer.ask, "POST", "Content-Length: 0\r\n"))
+            return balancer.status("s0") == "DOWN"
+
+        await_that(is_down_after_a_request)
+        assert [each.result()[:12] for each in asked] == [b"HTTP/1.1 200"] * len(asked)
+    assert len(healthy.requests) == len(asked)
+
+
+@needs_haproxy
+def test_a_request_to_a_server_that_hangs_ends_long_before_its_time_out(cluster: Cluster, tmp_path: Path) -> None:
+    server = Server()
+    with contextlib.closing(server), contextlib.closing(Balancer(tmp_path, cluster, [server])) as balancer:
+        server.may_answer.clear()
+        assert b" 200 " not in balancer.ask()  # the client waits for 30 s, HAProxy for 60 s
+        assert balancer.status("s0") == "DOWN"
+    assert len(server.requests) == 1
 
 
 @needs_haproxy
@@ -258,7 +291,7 @@ def test_second_entries_are_found_and_added(cluster: Cluster) -> None:
     assert plain_servers.add(text, frozenset()) == text
     changed = plain_servers.add(text, {"10.20.0.12:5000"})
     assert plain_servers.find(changed) == {"10.20.0.12:5000"}
-    assert len(set(text.splitlines()) - set(changed.splitlines())) == 1
+    assert set(text.splitlines()) < set(changed.splitlines())
     earlier = re.sub(r" ssl verify required .*", "", text)
     assert plain_servers.find(earlier) == {f"10.20.0.1{number}:5000" for number in (1, 2, 3)}
 
