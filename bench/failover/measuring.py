@@ -44,6 +44,8 @@ RETURN_LIMIT = 90.0
 """Seconds after the end of a fault in which the load still runs. A node starts and joins the cluster in half of it."""
 SHORT = 10.0
 """Seconds. A lost node is fenced in this time, also if clients are served again before."""
+FIRST_REQUESTS = 15.0
+"""Seconds. Each process of Keystone needs up to ten for its first requests, and then answers several at once."""
 
 
 @dataclass(frozen=True)
@@ -67,6 +69,11 @@ def lasts(injection: Injection) -> float:
     until the other nodes start a second one.
     """
     return SHORT if injection.short and injection.fault != "active-isolated" else DURATION
+
+
+def warm_up(service: str) -> float:
+    """The seconds in which nearly all due operations must end before a fault. A backlog would add to the outage."""
+    return FIRST_REQUESTS if service == "identity" else STEADY
 
 
 async def measure(
@@ -132,7 +139,7 @@ async def _observe(
     target = faults.target(configuration, place, await faults.node_for(injection.fault, configuration, place))
     async with probing.running(service, probe.module, probe.config(probe.rate_alone), records) as load:
         with progress.phase("Starting the load"):
-            if not await load.steady(STEADY, time.time(), START_LIMIT):
+            if not await load.steady(warm_up(service), time.time(), START_LIMIT):
                 raise QuorateError(f"no reliable answers before the fault: {load.last_error()}")
         try:
             with progress.phase(fault.description.format(target=target, service=service)) as say:

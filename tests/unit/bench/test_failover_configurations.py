@@ -9,6 +9,8 @@ from bench.shared.cluster_files import render
 from bench.shared.place import Place
 
 from quorate import live
+from quorate.drill.clients import outage
+from quorate.drill.clients.record import Outcome, Write
 from quorate.live import settling
 
 
@@ -62,6 +64,20 @@ def test_corosync_has_a_link_on_each_network(sites):
         "10.20.0.11",
         "10.22.0.11",
     ]
+
+
+def test_a_fault_waits_until_keystone_has_no_backlog():
+    def is_ready(writes, now):
+        seconds = measuring.warm_up("identity")
+        return now > seconds and outage.steady([each for each in writes if each.ended <= now], now, seconds, 2, 0)
+
+    def acknowledged(number, ended):
+        return Write(number, number / 2, number / 2, ended, Outcome.ACKNOWLEDGED, 0)
+
+    writes = [acknowledged(number, max(number / 2 + 1, 11 if number < 5 else 17)) for number in range(60)]
+    assert not is_ready(writes, 11.5), "five answers at once, and 18 requests wait"
+    assert not is_ready(writes, 16)
+    assert is_ready(writes, 20)
 
 
 def test_a_short_isolation_outlasts_the_slowest_detection():
