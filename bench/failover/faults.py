@@ -113,6 +113,8 @@ TITLES = {
 }
 NODE_LOST = ("power-cut", "active-isolated", "address-power-cut", "api-power-cut", "leader-power-cut")
 """The faults after which the others continue without a node."""
+PLANNED = ("move", "switch-over")
+"""The faults after which another node must be active."""
 AT_ADDRESS = ("haproxy-killed", "address-power-cut")
 """The faults of the node with the address, instead of the active one."""
 OTHER_SERVICES = {"api-power-cut": "identity", "leader-power-cut": "messaging"}

@@ -36,7 +36,7 @@ from quorate.drill.faults.targets import Target
 from quorate.drill.run import diagnostics
 from quorate.drill.run.breaking import START_LIMIT, STEADY
 from quorate.drill.spec import REPAIR_LIMIT
-from quorate.errors import QuorateError
+from quorate.errors import HostError, QuorateError
 from quorate.hosts.waiting import until
 from quorate.progress import Progress
 
@@ -89,7 +89,7 @@ async def measure(
         progress: shows the phases.
 
     Raises:
-        QuorateError: the load didn't start, or the fault couldn't be injected.
+        QuorateError: the load didn't start, or the fault couldn't be injected or had no effect.
     """
     round_, title, injection = key
     records = folder / "records" / name(round_, title, injection.name)
@@ -149,7 +149,9 @@ async def _observe(
                 if not (unaided := await load.steady(STEADY, injected, REPAIR_LIMIT)):
                     say(f"clients are not served within {time.time() - injected:.0f} s")
             if injection.short and unaided:
-                return Observed(target, injected, time.time(), unaided, await load.stop())
+                observed = Observed(target, injected, time.time(), unaided, await load.stop())
+                await require_effect(place, configuration, injection, target.nodes[0])
+                return observed
         finally:
             await fault.heal(tools, target)
         with progress.phase("Everything redundant again, under load") as say, contextlib.suppress(TimeoutError):
@@ -158,6 +160,21 @@ async def _observe(
         await load.steady(STEADY, time.time(), START_LIMIT)
         record = await load.stop()
         return Observed(target, injected, time.time(), unaided, record)
+
+
+async def require_effect(place: Place, configuration: Configuration, injection: Injection, node: str) -> None:
+    """Raises QuorateError if planned work hasn't moved the database from this node yet, so its outage wasn't seen."""
+    if injection.fault not in faults.PLANNED:
+        return
+    try:
+        active = await configuration.active(place)
+    except HostError:  # the new server may answer before the cluster reports it
+        return
+    if active == node:
+        raise QuorateError(
+            f"{node} was still active at the end of the short trial, so it has no result",
+            todo="Run the same command again.",
+        )
 
 
 async def _lost(probe: Probe, record: Record) -> int | None:

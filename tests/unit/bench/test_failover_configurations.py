@@ -11,6 +11,7 @@ from bench.shared.place import Place
 from quorate import live
 from quorate.drill.clients import outage
 from quorate.drill.clients.record import Outcome, Write
+from quorate.errors import QuorateError
 from quorate.live import settling
 
 
@@ -78,6 +79,21 @@ def test_a_fault_waits_until_keystone_has_no_backlog():
     assert not is_ready(writes, 11.5), "five answers at once, and 18 requests wait"
     assert not is_ready(writes, 16)
     assert is_ready(writes, 20)
+
+
+def test_planned_work_that_has_not_begun_is_no_result():
+    class Unmoved:
+        async def active(self, _place):
+            return "ctl1"
+
+    def require_effect(fault, node):
+        asyncio.run(measuring.require_effect(None, Unmoved(), Injection(fault, short=True), node))
+
+    require_effect("switch-over", "ctl2")
+    require_effect("mariadb-killed", "ctl1")
+    for fault in ("switch-over", "move"):
+        with pytest.raises(QuorateError, match="ctl1 was still active"):
+            require_effect(fault, "ctl1")
 
 
 def test_a_short_isolation_outlasts_the_slowest_detection():
