@@ -46,6 +46,8 @@ SHORT = 10.0
 """Seconds. A lost node is fenced in this time, also if clients are served again before."""
 FIRST_REQUESTS = 15.0
 """Seconds. Each process of Keystone needs up to ten for its first requests, and then answers several at once."""
+LOGINS = 1.0
+"""Operations per second of Identity's client. At twice this rate, requests pile up in a healthy lab on 2 cores."""
 
 
 @dataclass(frozen=True)
@@ -137,7 +139,8 @@ async def _observe(
     tools, fault = faults.tools(place), faults.FAULTS[injection.fault](configuration)
     service = faults.service(injection.fault)
     target = faults.target(configuration, place, await faults.node_for(injection.fault, configuration, place))
-    async with probing.running(service, probe.module, probe.config(probe.rate_alone), records) as load:
+    config = probe.config(LOGINS if service == "identity" else probe.rate_alone)
+    async with probing.running(service, probe.module, config, records) as load:
         with progress.phase("Starting the load"):
             if not await load.steady(warm_up(service), time.time(), START_LIMIT):
                 raise QuorateError(f"no reliable answers before the fault: {load.last_error()}")
