@@ -169,15 +169,13 @@ async def require_effect(place: Place, configuration: Configuration, injection: 
     """Raises QuorateError if planned work hasn't moved the database from this node yet, so its outage wasn't seen."""
     if injection.fault not in faults.PLANNED:
         return
-    try:
-        active = await configuration.active(place)
-    except HostError:  # the new server may answer before the cluster reports it
-        return
-    if active == node:
-        raise QuorateError(
-            f"{node} was still active at the end of the short trial, so it has no result",
-            todo="Run the same command again.",
-        )
+    with contextlib.suppress(HostError):  # a server that is stopping isn't active, but may still answer clients
+        if await configuration.active(place) != node:
+            return
+    raise QuorateError(
+        f"the database hadn't moved from {node} at the end of the short trial, so there is no result",
+        todo="Run the same command again.",
+    )
 
 
 async def _lost(probe: Probe, record: Record) -> int | None:

@@ -11,7 +11,7 @@ from bench.shared.place import Place
 from quorate import live
 from quorate.drill.clients import outage
 from quorate.drill.clients.record import Outcome, Write
-from quorate.errors import QuorateError
+from quorate.errors import HostError, QuorateError
 from quorate.live import settling
 
 
@@ -92,8 +92,17 @@ def test_planned_work_that_has_not_begun_is_no_result():
     require_effect("switch-over", "ctl2")
     require_effect("mariadb-killed", "ctl1")
     for fault in ("switch-over", "move"):
-        with pytest.raises(QuorateError, match="ctl1 was still active"):
+        with pytest.raises(QuorateError, match="hadn't moved from ctl1"):
             require_effect(fault, "ctl1")
+
+
+def test_planned_work_is_no_result_while_the_old_server_stops():
+    class Stopping:
+        async def active(self, _place):
+            raise HostError("MariaDB is started on no node")
+
+    with pytest.raises(QuorateError, match="hadn't moved from ctl1"):
+        asyncio.run(measuring.require_effect(None, Stopping(), Injection("switch-over", short=True), "ctl1"))
 
 
 def test_a_short_isolation_outlasts_the_slowest_detection():
