@@ -90,6 +90,17 @@ def test_steady_needs_every_write_acknowledged_and_enough_of_them() -> None:
     assert not steady([*(write(end) for end in ends), write(now, Outcome.UNKNOWN)], now, 2.5, 200)
 
 
+def test_a_burst_of_late_answers_is_not_steady() -> None:
+    """The service works off a backlog. A fault at this moment would get the blame for the rest of it."""
+    burst = [write(20.0, due=due) for due in range(8)]
+    assert not steady(burst, 20.1, 3, 1)
+    assert steady([*burst, *(write(end) for end in (21.0, 22.0, 23.0))], 23.1, 3, 1)
+
+
+def test_a_slow_load_may_have_two_answers_at_once() -> None:
+    assert steady([write(20.0, due=14.0), write(20.0, due=19.0)], 20.1, 3, 0.2)
+
+
 def test_operations_from_before_a_fault_say_nothing_about_the_time_after_it() -> None:
     """Those that hang since then have no outcome yet."""
     late = [write(10.5, due=9.0), write(10.5, due=10.02)]

@@ -132,11 +132,13 @@ def latency(writes: Sequence[Write], start: float, end: float) -> Latency | None
 def steady(writes: Sequence[Write], now: float, seconds: float, rate: float, since: float = -math.inf) -> bool:
     """Whether every operation of the last `seconds` was served, and nearly all due ones have ended.
 
-    Operations from before `since` can't make up for later ones that hang.
+    Operations from before `since` can't make up for later ones that hang. Far more answers than due operations are a
+    backlog, of which some may still wait.
     """
     recent = [write for write in writes if write.ended > now - seconds]
-    enough = sum(write.due >= since for write in recent) >= max(1, math.floor(0.9 * rate * seconds))
-    return enough and all(write.served for write in recent)
+    due = rate * seconds
+    enough = sum(write.due >= since for write in recent) >= max(1, math.floor(0.9 * due))
+    return enough and len(recent) <= 1.5 * due + 2 and all(write.served for write in recent)
 
 
 def _percentile(ascending: Sequence[float], percent: int) -> float:
