@@ -8,7 +8,7 @@ The load goes on until everything is redundant again, because the return of a no
 after `RETURN_LIMIT`. With DRBD's defaults a resynchronisation takes a quarter of an hour beside it, as a volume in use
 leaves only 250 KiB/s.
 
-A short trial measures the failover alone: the fault may end sooner (`lasts`), and the load ends with it.
+A short trial measures the failover alone: the fault may end sooner (`lasts`, `SHORT_LIMIT`), and the load ends with it.
 """
 
 import asyncio
@@ -44,6 +44,8 @@ RETURN_LIMIT = 90.0
 """Seconds after the end of a fault in which the load still runs. A node starts and joins the cluster in half of it."""
 SHORT = 10.0
 """Seconds. A lost node is fenced in this time, also if clients are served again before."""
+SHORT_LIMIT = 75.0
+"""Seconds after which a short trial heals its fault at the latest. The slowest known recovery takes 60."""
 FIRST_REQUESTS = 15.0
 """Seconds. Each process of Keystone needs up to ten for its first requests, and then answers several at once."""
 LOGINS = 1.0
@@ -149,7 +151,8 @@ async def _observe(
                 injected = time.time()
                 await fault.inject(tools, target)
                 await asyncio.sleep(lasts(injection))
-                if not (unaided := await load.steady(STEADY, injected, REPAIR_LIMIT)):
+                limit = injected + SHORT_LIMIT - time.time() if injection.short else REPAIR_LIMIT
+                if not (unaided := await load.steady(STEADY, injected, limit)):
                     say(f"clients are not served within {time.time() - injected:.0f} s")
             if injection.short and unaided:
                 observed = Observed(target, injected, time.time(), unaided, await load.stop())

@@ -1,5 +1,7 @@
 """What is missing in the state of a cluster of Pacemaker and DRBD, whoever has configured it. Pure."""
 
+from bench.shared.waiting import Stuck
+
 from quorate.hosts.pacemaker import STEADY_ROLES
 from quorate.live import State
 
@@ -20,10 +22,11 @@ def unsteady(state: State) -> list[str]:
 
 
 def unsynchronised(state: State) -> list[str]:
-    """Sides of the database's DRBD that aren't connected or lack data."""
-    found = []
+    """Sides of the database's DRBD that aren't connected or lack data. StandAlone doesn't try to connect."""
+    found: list[str] = []
     for name, side in state.replicas["database"].items():
         if (side.connection, side.disk) != ("Connected", "UpToDate"):
             percent = "" if side.percent_synced is None else f", {side.percent_synced:.0f} %"
-            found.append(f"DRBD on {name} is {side.connection}, {side.disk}{percent}")
+            sentence = f"DRBD on {name} is {side.connection}, {side.disk}{percent}"
+            found.append(Stuck(sentence) if side.connection == "StandAlone" else sentence)
     return found

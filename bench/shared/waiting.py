@@ -22,15 +22,27 @@ OFTEN = 0.5
 CALM = 3
 """The number of successive answers without anything missing. Pacemaker moves resources back to a node that returns only
 after that node is ready."""
+STUCK = 8
+"""The number of successive answers with something `Stuck`. A starting DRBD is StandAlone for a moment, too."""
 
 Missing = Callable[[], Awaitable[list[str]]]
+
+
+class Stuck(str):
+    """A sentence about a state that only an operator ends."""
+
+    __slots__ = ()
 
 
 async def settled(
     missing: Missing, limit: float, say: Say, *, calm_answers: int = CALM, every: float = EVERY
 ) -> list[str]:
-    """Waits until nothing is missing. Returns what is still missing after `limit` seconds without progress."""
-    patience, shown, calm = Patience(limit), "", 0
+    """Waits until nothing is missing.
+
+    Returns:
+        What is still missing after `limit` seconds without progress, or sooner if some of it is `Stuck`.
+    """
+    patience, shown, calm, stuck = Patience(limit), "", 0, 0
     while True:
         asked = time.monotonic()
         try:
@@ -38,7 +50,8 @@ async def settled(
         except HostError as error:
             found = [str(error)]
         calm = 0 if found else calm + 1
-        if calm == calm_answers or (found and patience.is_over):
+        stuck = stuck + 1 if any(isinstance(each, Stuck) for each in found) else 0
+        if calm == calm_answers or stuck == STUCK or (found and patience.is_over):
             return found
         patience.saw(tuple(found))
         if found and (line := "; ".join(found)) != shown:
