@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from bench.failover.configuration import STANDBY
 from bench.shared.place import Place
-from bench.shared.waiting import clear_failures
+from bench.shared.waiting import clear_failures, reach
 
 from quorate import live
 from quorate.cli import converge
@@ -19,8 +19,9 @@ from quorate.cli.site import Site
 from quorate.drill.audit import phases
 from quorate.drill.audit.phases import Signs
 from quorate.drill.faults import Fault
+from quorate.drill.spec import REPAIR_LIMIT
 from quorate.progress import Progress
-from quorate.services.database import NAME, SERVER
+from quorate.services.database import ADDRESS, NAME, SERVER
 
 
 @dataclass(frozen=True)
@@ -53,7 +54,25 @@ class Quorate:
 
     async def tidy(self, place: Place) -> None:
         """Clears Pacemaker's failure history, as a drill does."""
+        if self is GALERA:
+            await separate(place)
         await clear_failures(place, lambda: self.missing(place))
+
+
+async def separate(place: Place) -> None:
+    """Moves Galera's address away from the writer, as in a new cluster. A failover may bring them together."""
+    design = place.site.design
+    writer = (state := await live.read(place.hosts, design)).active[NAME]
+    if writer is None or writer not in state.started(ADDRESS):
+        return
+
+    async def unmoved() -> list[str]:
+        elsewhere = set((await live.read(place.hosts, design)).started(ADDRESS)) - {writer}
+        return [] if elsewhere else [f"the address hasn't moved from {writer}"]
+
+    await place.run([writer], "crm_resource", "--ban", "--resource", ADDRESS, "--node", writer)
+    await reach(unmoved, REPAIR_LIMIT, print)
+    await place.run([writer], "crm_resource", "--clear", "--resource", ADDRESS, "--node", writer)
 
 
 DRBD = Quorate("Quorate, DRBD", "quorate-drbd", "database.yaml")

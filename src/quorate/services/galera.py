@@ -10,6 +10,7 @@ fails, HAProxy chooses another one. That needs neither Pacemaker nor fencing:
 - HAProxy remembers the writer in a table with one entry, and shares it with the other nodes. So the old writer stays a
   reserve when it returns, and another node continues with the same one when it gets the address.
 - HAProxy chooses the server of its own node last. Then a power failure doesn't take the writer and the address at once.
+  The address may still move to the writer's node later. A change of the writer would interrupt clients, so both stay.
 
 Pacemaker starts and stops the servers, and moves the address. `ocf:heartbeat:galera` isn't the agent, for two reasons.
 Its promotion ends when the server has all data. This may take hours, in which Pacemaker starts nothing else in the

@@ -1,9 +1,10 @@
 import asyncio
+import dataclasses
 import re
 
 import pytest
 from bench.failover import faults, measuring, visit
-from bench.failover.configurations import CONFIGURATIONS, crmsh, guide_2013, kolla
+from bench.failover.configurations import CONFIGURATIONS, crmsh, guide_2013, kolla, quorate
 from bench.failover.trials import Injection
 from bench.shared.cluster_files import render
 from bench.shared.place import Place
@@ -179,3 +180,22 @@ def test_the_server_is_known_again_after_its_failures_are_cleared(sites, monkeyp
     place = Place(sites["crmsh"], sites["crmsh"].hosts())
     asyncio.run(CONFIGURATIONS["crmsh"].tidy(place))
     assert asyncio.run(CONFIGURATIONS["crmsh"].active(place)) == "ctl1"
+
+
+@pytest.mark.parametrize(("holder", "moves"), [("ctl2", True), ("ctl3", False)])
+def test_the_address_leaves_the_writer_of_galera_before_the_next_fault(monkeypatch, sites, holder, moves):
+    """Otherwise a fault of the writer would measure the loss of the address."""
+    commands, holders = [], [holder]
+
+    class Recording(Place):
+        async def run(self, _nodes, *argv, **_options):
+            commands.append(argv[1])
+            holders.append("ctl3")
+
+    async def read(_hosts, _design):
+        address = live.ResourceState("database-address", holders[-1], "Started")
+        return dataclasses.replace(running(), resources=(address,), active={"database": "ctl2"})
+
+    monkeypatch.setattr(live, "read", read)
+    asyncio.run(quorate.separate(Recording(sites["quorate-galera"], None)))
+    assert commands == (["--ban", "--clear"] if moves else [])
