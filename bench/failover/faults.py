@@ -15,6 +15,8 @@ from bench.shared.client import NAME
 from bench.shared.place import Place
 
 from quorate.cli import drill_tools
+from quorate.cli.site import Site
+from quorate.drill.audit.phases import Signs, completed
 from quorate.drill.faults import FAULTS as DRILL_FAULTS
 from quorate.drill.faults import POWER_LOSS, Fault, Tools
 from quorate.drill.faults.fault import nothing_to_heal
@@ -133,6 +135,14 @@ def applies(configuration: Configuration, fault: str) -> bool:
 def service(fault: str) -> str:
     """The service whose clients are measured."""
     return OTHER_SERVICES.get(fault, "database")
+
+
+def signs(fault: str, configuration: Configuration, site: Site) -> Signs:
+    """The messages that end each phase of the recovery: those of a lost address, or else those of the database."""
+    if fault not in ("address-power-cut", "api-power-cut"):
+        return configuration.signs(site)
+    measured = site.design.services[service(fault)]
+    return {"address": completed("start", measured.address_resource or measured.active_resource)}
 
 
 async def node_for(fault: str, configuration: Configuration, place: Place) -> str:

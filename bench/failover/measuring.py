@@ -106,7 +106,7 @@ async def measure(
             missing = await settled(partial(configuration.missing, place), REPAIR_LIMIT, say)
         with progress.phase("Looking for lost writes, and for the phases of the recovery"):
             lost = await _lost(probe, observed.record)
-            found = await _phases(place, configuration, observed, lost_node=injection.fault in faults.NODE_LOST)
+            found = await _phases(place, configuration, observed, injection.fault)
     if missing:
         await diagnostics.collect(place.hosts, place.site.design, records, began)
     else:
@@ -193,10 +193,10 @@ async def _lost(probe: Probe, record: Record) -> int | None:
 
 
 async def _phases(
-    place: Place, configuration: Configuration, observed: Observed, *, lost_node: bool
+    place: Place, configuration: Configuration, observed: Observed, fault: str
 ) -> dict[str, float | None]:
     """The phases of the recovery. A lost node's own journal is about its return, so it is ignored."""
-    target, injected = observed.target, observed.injected
+    target, injected, lost_node = observed.target, observed.injected, fault in faults.NODE_LOST
     signs = phases.node_loss_signs(target.nodes) if lost_node else phases.service_failure_signs(target)
     read = await journals.collect(place.hosts, place.site.cluster.nodes, injected)
     entries = [
@@ -204,5 +204,5 @@ async def _phases(
         for entry in read.entries
         if injected <= entry.time <= observed.over and not (lost_node and entry.node in target.nodes)
     ]
-    found = phases.find(entries, injected, {**signs, **configuration.signs(place.site)})
+    found = phases.find(entries, injected, {**signs, **faults.signs(fault, configuration, place.site)})
     return {phase.name: None if phase.seconds is None else round(phase.seconds, 2) for phase in found}

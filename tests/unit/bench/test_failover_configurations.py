@@ -199,3 +199,15 @@ def test_the_address_leaves_the_writer_of_galera_before_the_next_fault(monkeypat
     monkeypatch.setattr(live, "read", read)
     asyncio.run(quorate.separate(Recording(sites["quorate-galera"], None)))
     assert commands == (["--ban", "--clear"] if moves else [])
+
+
+@pytest.mark.parametrize(
+    ("name", "fault", "resource"),
+    [
+        ("quorate-galera", "address-power-cut", "database-address"),
+        ("quorate-drbd-api", "api-power-cut", "front-address"),
+    ],
+)
+def test_the_start_of_a_lost_address_is_a_phase(tmp_path, name, fault, resource):
+    _, message = faults.signs(fault, CONFIGURATIONS[name], visit.open_site(tmp_path, name))["address"]
+    assert re.search(message, f"Result of start operation for {resource} on ctl2: OK")
