@@ -169,7 +169,8 @@ def test_during_standby_apply_ends_and_status_names_one_cause(site: Site) -> Non
         site.on("ctl3", "crm_standby", "--node", other, "--delete")
 
 
-def test_hosts_that_cannot_be_used_are_named(site: Site, tmp_path: Path) -> None:
+@pytest.mark.long
+def test_a_host_that_is_off_is_named(site: Site) -> None:
     site.on("ctl3", "systemctl", "stop", "pacemaker", "corosync")  # else it is fenced, and so switched on again
     site.quorate("lab", "power", "off", "ctl3")
     unreachable = site.quorate("apply", status=1)
@@ -178,6 +179,8 @@ def test_hosts_that_cannot_be_used_are_named(site: Site, tmp_path: Path) -> None
     site.quorate("lab", "up")
     site.quorate("apply")
 
+
+def test_wrong_ssh_keys_are_named(site: Site, tmp_path: Path) -> None:
     other_key = _other_key(tmp_path / "other")
     hosts_key = re.sub(rb"(?m)^ctl2 .*", b"ctl2 " + other_key, (site.state / "lab/known_hosts").read_bytes())
     _refused_with(site, site.state / "lab/known_hosts", hosts_key, "ctl2", "host key")

@@ -88,6 +88,7 @@ def test_changed_passwords_of_accounts_are_seen_and_set(openstack: Site) -> None
         assert not [name for name, password in changed.items() if password in seen]
 
 
+@pytest.mark.long
 def test_services_of_systemd_that_were_stopped_or_have_other_files_are_noticed(openstack: Site) -> None:
     openstack.on("ctl2", "systemctl", "stop", "memcached.service")
     openstack.on("ctl2", "sh", "-c", "echo '# changed by hand' >> /etc/quorate/firewall.nft")
