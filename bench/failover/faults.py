@@ -149,9 +149,14 @@ async def node_for(fault: str, configuration: Configuration, place: Place) -> st
     """The node that gets a fault now. Raises HostError."""
     if service(fault) == "messaging":
         return await _with_leader(place)
-    if service(fault) == "identity" or fault in AT_ADDRESS:
-        return await _with_address(place, service(fault))
-    return await configuration.active(place)
+    if service(fault) == "identity":
+        return await _with_address(place, "identity")
+    active = await configuration.active(place)
+    if configuration.counterpart != "quorate-galera":
+        return active
+    if (holder := await _with_address(place, "database")) == active:
+        raise HostError(f"the active node {active} also has the address, so a fault would hit both")
+    return holder if fault in AT_ADDRESS else active
 
 
 async def _with_leader(place: Place) -> str:

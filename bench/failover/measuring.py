@@ -66,13 +66,16 @@ class Observed:
     record: Record
 
 
-def lasts(injection: Injection) -> float:
+def lasts(injection: Injection, configuration: Configuration) -> float:
     """The shortest duration of a fault, in seconds.
 
     An isolation is never shortened. Without fencing, clients still reach the isolated server and seem to be served,
-    until the other nodes start a second one.
+    until the other nodes start a second one. Planned work with DRBD needs twice the time: Pacemaker may first move two
+    fence devices, and `fence_ipmilan` takes 5 s for each.
     """
-    return SHORT if injection.short and injection.fault != "active-isolated" else DURATION
+    if not injection.short or injection.fault == "active-isolated":
+        return DURATION
+    return 2 * SHORT if injection.fault in faults.PLANNED and configuration.counterpart == "quorate-drbd" else SHORT
 
 
 def warm_up(service: str) -> float:
@@ -150,7 +153,7 @@ async def _observe(
             with progress.phase(fault.description.format(target=target, service=service)) as say:
                 injected = time.time()
                 await fault.inject(tools, target)
-                await asyncio.sleep(lasts(injection))
+                await asyncio.sleep(lasts(injection, configuration))
                 limit = injected + SHORT_LIMIT - time.time() if injection.short else REPAIR_LIMIT
                 if not (unaided := await load.steady(STEADY, injected, limit)):
                     say(f"clients are not served within {time.time() - injected:.0f} s")

@@ -21,7 +21,7 @@ import asyncio
 from collections.abc import Sequence
 
 from bench.shared.place import Place
-from bench.shared.waiting import require
+from bench.shared.waiting import reach, require
 
 from quorate.cli.site import Site
 from quorate.drill.audit.phases import Signs
@@ -101,7 +101,7 @@ class Kolla:
                 await place.start(nodes, CHECK, "haproxy.service")
                 for some in (nodes[-1:], nodes[:-1]):  # without preemption, the first one would keep the address
                     await place.start(some, "keepalived.service")
-                    await require(lambda: _without_address(place, nodes[-1]), START_LIMIT, say)
+                    await require(lambda: _without_address(place, nodes[-1:]), START_LIMIT, say)
                 await require(lambda: self.missing(place), START_LIMIT, say)
 
     def signs(self, site: Site) -> Signs:
@@ -130,7 +130,11 @@ class Kolla:
         return [] if active == nodes[0] else [f"HAProxy still sends clients to {active}"]
 
     async def tidy(self, place: Place) -> None:
-        """Nothing records failures."""
+        """Moves the address away from the first server, as in a new cluster. Nothing records failures."""
+        first, *others = place.site.cluster.nodes
+        if not await _without_address(place, [first]):
+            await place.run([first], "systemctl", "restart", "keepalived.service")
+            await reach(lambda: _without_address(place, others), START_LIMIT, print)
 
 
 async def _stop(tools: Tools, target: Target) -> None:
@@ -162,10 +166,11 @@ async def _unsynced(place: Place, nodes: Sequence[str]) -> list[str]:
     return [line for line in await asyncio.gather(*map(one, nodes)) if line]
 
 
-async def _without_address(place: Place, node: str) -> list[str]:
+async def _without_address(place: Place, nodes: Sequence[str]) -> list[str]:
+    """A sentence, unless one of these nodes has the address."""
     address = place.site.design.services["database"].address
-    (answer,) = await place.run([node], "ip", "-brief", "address", "show", "to", str(address))
-    return [] if answer.stdout else [f"{node} doesn't have the address"]
+    answers = await place.run(nodes, "ip", "-brief", "address", "show", "to", str(address))
+    return [] if any(answer.stdout for answer in answers) else [f"the address isn't on {' or '.join(nodes)}"]
 
 
 def _password(site: Site) -> str:

@@ -1,6 +1,8 @@
 import asyncio
 import dataclasses
 import re
+from functools import partial
+from types import SimpleNamespace
 
 import pytest
 from bench.failover import faults, measuring, visit
@@ -109,8 +111,24 @@ def test_planned_work_is_no_result_while_the_old_server_stops():
 def test_a_short_isolation_outlasts_the_slowest_detection():
     (token,) = (int(each.split()[1]) / 1000 for each in guide_2013.OPTIONS if each.startswith("token:"))
     consensus = 1.2 * token
-    assert measuring.lasts(Injection("active-isolated", short=True)) > token + consensus
-    assert measuring.lasts(Injection("power-cut", short=True)) < measuring.lasts(Injection("power-cut"))
+    lasts = partial(measuring.lasts, configuration=CONFIGURATIONS["guide-2013"])
+    assert lasts(Injection("active-isolated", short=True)) > token + consensus
+    assert lasts(Injection("power-cut", short=True)) < lasts(Injection("power-cut"))
+
+
+def test_a_short_switch_over_outlasts_the_move_of_fence_devices():
+    """With `crmsh`, MariaDB stops 13 s after the standby if both devices were on its node."""
+    assert measuring.lasts(Injection("switch-over", short=True), CONFIGURATIONS["crmsh"]) > 13
+
+
+@pytest.mark.parametrize("fault", ["power-cut", "address-power-cut"])
+def test_no_fault_hits_the_writer_and_the_address_of_galera_at_once(sites, fault):
+    class AllOnFirst(Place):
+        async def run(self, nodes, *argv, **_options):
+            return [SimpleNamespace(stdout="ctl1" if node == "ctl1" else "") for node in nodes]
+
+    with pytest.raises(HostError, match="ctl1 also has the address"):
+        asyncio.run(faults.node_for(fault, CONFIGURATIONS["kolla"], AllOnFirst(sites["kolla"], None)))
 
 
 def test_haproxy_prefers_the_first_server_of_kolla(sites):
