@@ -23,10 +23,9 @@ test-long: setup
 
 # Up to ten minutes on 2 cores, no root. One folder, file or test: make unit T=tests/unit/cluster
 # Many tests wait for something, so more of them run at once than there are processors.
-# The slow ones are neighbours, so idle workers take over some of them.
 T = tests/unit
 unit: setup
-	.venv/bin/pytest -n 4 --dist worksteal $(T)
+	.venv/bin/pytest -n 4 $(T)
 
 setup:
 	@./scripts/setup --dev
