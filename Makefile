@@ -21,7 +21,7 @@ check: setup
 test-long: setup
 	.venv/bin/pytest -m long
 
-# Up to ten minutes on 2 cores, no root. One folder, file or test: make unit T=tests/unit/cluster
+# About ten minutes on 2 cores, no root. One folder, file or test: make unit T=tests/unit/cluster
 # Many tests wait for something, so more of them run at once than there are processors.
 T = tests/unit
 unit: setup

@@ -106,7 +106,7 @@ async def measure(
     async with client(place, partial(configuration.active, place), records, faults.service(injection.fault)) as probe:
         observed = await _observe(place, configuration, injection, probe, records, progress)
         with progress.phase("Everything redundant again, without load") as say:
-            missing = await settled(partial(configuration.missing, place), REPAIR_LIMIT, say)
+            missing = await settled(partial(configuration.missing, place), REPAIR_LIMIT, say, give_up=True)
         with progress.phase("Looking for lost writes, and for the phases of the recovery"):
             lost = await _lost(probe, observed.record)
             found = await _phases(place, configuration, observed, injection.fault)

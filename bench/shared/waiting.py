@@ -35,12 +35,12 @@ class Stuck(str):
 
 
 async def settled(
-    missing: Missing, limit: float, say: Say, *, calm_answers: int = CALM, every: float = EVERY
+    missing: Missing, limit: float, say: Say, *, calm_answers: int = CALM, every: float = EVERY, give_up: bool = False
 ) -> list[str]:
     """Waits until nothing is missing.
 
     Returns:
-        What is still missing after `limit` seconds without progress, or sooner if some of it is `Stuck`.
+        What is still missing after `limit` seconds without progress. With `give_up`, sooner if some of it is `Stuck`.
     """
     patience, shown, calm, stuck = Patience(limit), "", 0, 0
     while True:
@@ -51,7 +51,7 @@ async def settled(
             found = [str(error)]
         calm = 0 if found else calm + 1
         stuck = stuck + 1 if any(isinstance(each, Stuck) for each in found) else 0
-        if calm == calm_answers or stuck == STUCK or (found and patience.is_over):
+        if calm == calm_answers or (give_up and stuck == STUCK) or (found and patience.is_over):
             return found
         patience.saw(tuple(found))
         if found and (line := "; ".join(found)) != shown:
@@ -61,7 +61,7 @@ async def settled(
 
 
 async def require(missing: Missing, limit: float, say: Say) -> None:
-    """The same. Raises HostError if something is still missing."""
+    """Waits until nothing is missing. Raises HostError if something is still missing."""
     _raise(await settled(missing, limit, say), limit)
 
 
