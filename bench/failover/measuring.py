@@ -157,7 +157,7 @@ async def _observe(
                 limit = injected + SHORT_LIMIT - time.time() if injection.short else REPAIR_LIMIT
                 if not (unaided := await load.steady(STEADY, injected, limit)):
                     say(f"clients are not served within {time.time() - injected:.0f} s")
-            if injection.short and unaided:
+            if injection.short:
                 observed = Observed(target, injected, time.time(), unaided, await load.stop())
                 await require_effect(place, configuration, injection, target.nodes[0])
                 return observed

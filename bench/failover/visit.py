@@ -1,7 +1,7 @@
 """One lab: sets a configuration up, and injects faults one after another.
 
-After a fault from which a configuration doesn't recover without an operator, the visit ends, and the next fault gets a
-new lab (`bench.shared.rounds`).
+If a configuration needs an operator after a fault, and the cause isn't a split brain, the visit ends. The next fault
+gets a new lab (`bench.shared.rounds`).
 
 All configurations of a database alone use the same image, which has the packages of all of them.
 """
@@ -11,6 +11,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
+from bench.failover import split_brain
 from bench.failover.configuration import Configuration
 from bench.failover.configurations import CONFIGURATIONS
 from bench.failover.measuring import measure
@@ -44,7 +45,7 @@ def specification(folder: Path, site: Site) -> LabSpec:
 
 
 def visit(folder: Path, round_: int, name: str, measurements: Sequence[str], *, keep: bool = False) -> None:
-    """Saves a result for each of these faults, up to the first one that needs an operator afterwards.
+    """Saves a result for each of these faults, up to the first one after which the lab can't be used.
 
     With `keep` the lab stays after an error.
 
@@ -77,7 +78,8 @@ async def _inject(
             print(f"{trial.outage:.1f} s without an acknowledged write; {lost} lost writes", flush=True)
             if not trial.recovered:
                 print(f"It needs an operator: {'; '.join(trial.missing)}", flush=True)
-                return
+                if fault == faults[-1] or not await split_brain.repaired(place, configuration, progress()):
+                    return
 
 
 if __name__ == "__main__":

@@ -5,9 +5,10 @@ from functools import partial
 from types import SimpleNamespace
 
 import pytest
-from bench.failover import faults, measuring, visit
+from bench.failover import faults, measuring, split_brain, visit
 from bench.failover.configurations import CONFIGURATIONS, crmsh, guide_2013, kolla, quorate
 from bench.failover.trials import Injection
+from bench.shared import waiting
 from bench.shared.cluster_files import render
 from bench.shared.place import Place
 
@@ -16,6 +17,7 @@ from quorate.drill.clients import outage
 from quorate.drill.clients.record import Outcome, Write
 from quorate.errors import HostError, QuorateError
 from quorate.live import settling
+from quorate.progress import Silent
 
 
 @pytest.fixture
@@ -229,3 +231,33 @@ def test_the_address_leaves_the_writer_of_galera_before_the_next_fault(monkeypat
 def test_the_start_of_a_lost_address_is_a_phase(tmp_path, name, fault, resource):
     _, message = faults.signs(fault, CONFIGURATIONS[name], visit.open_site(tmp_path, name))["address"]
     assert re.search(message, f"Result of start operation for {resource} on ctl2: OK")
+
+
+@pytest.mark.parametrize(
+    ("connections", "commands"),
+    [
+        (("StandAlone", "StandAlone"), ["ctl2: connect --discard-my-data", "ctl1: connect"]),
+        (("WFConnection", "StandAlone"), ["ctl1: disconnect", "ctl2: connect --discard-my-data", "ctl1: connect"]),
+        (("WFConnection", "WFConnection"), []),
+    ],
+)
+def test_the_repair_of_a_split_brain_keeps_the_data_of_the_active_node(sites, monkeypatch, connections, commands):
+    ran = []
+
+    class Recording(Place):
+        async def run(self, nodes, *argv, **_options):
+            ran.extend(f"{node}: {' '.join(argv[1:-1])}" for node in nodes)
+
+    async def read(_hosts, _design):
+        state = running()
+        if not ran:
+            sides = state.replicas["database"]
+            for node, connection in zip(("ctl1", "ctl2"), connections, strict=True):
+                sides[node] = dataclasses.replace(sides[node], connection=connection)
+        return state
+
+    monkeypatch.setattr(live, "read", read)
+    monkeypatch.setattr(split_brain, "settled", partial(waiting.settled, every=0))
+    place = Recording(sites["crmsh"], sites["crmsh"].hosts())
+    assert asyncio.run(split_brain.repaired(place, CONFIGURATIONS["crmsh"], Silent())) == bool(commands)
+    assert ran == commands
