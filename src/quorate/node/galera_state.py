@@ -34,8 +34,9 @@ if TYPE_CHECKING:
     from typing import Any
 
 INTERVAL = 0.2
-PATIENCE = 0.6
-"""Seconds after which an answer of the server is outdated."""
+PATIENCE = 1.0
+"""Seconds for an answer of the server: as long as Galera waits for a member. With less, a busy server would lose all
+its connections while it is still in the cluster."""
 CLIENT_PATIENCE = 0.2
 """Seconds in which a client must send its request, because the others wait for so long."""
 IP_FREEBIND = 15
@@ -119,29 +120,30 @@ class Watch(threading.Thread):
         self.path, self.note = path, note
         self.user = os.environ.get("USER", "mysql")
         self.found: dict[str, str] = {}
-        self.time = 0.0
 
     def run(self) -> None:
         """Reads it for ever."""
         while True:
-            with contextlib.suppress(OSError), contextlib.closing(Connection(self.path, self.user)) as connection:
-                self._follow(connection)
-            self.found = {}
+            try:
+                with contextlib.suppress(OSError), contextlib.closing(Connection(self.path, self.user)) as connection:
+                    self._follow(connection)
+            finally:
+                self.found = {}
             time.sleep(INTERVAL)
 
     def _follow(self, connection: Connection) -> None:
-        """Reads it until the server closes the connection."""
+        """Reads it until the server closes the connection. Raises TimeoutError if it hangs."""
         in_cluster = time.monotonic()
         while not connection.is_closed_within(INTERVAL):
-            self.found, self.time = connection.pairs(QUERY), time.monotonic()
+            self.found = connection.pairs(QUERY)
             if self.found["wsrep_connected"] == "ON":
-                in_cluster = self.time
-            elif self.time - in_cluster > LEFT_AFTER:
+                in_cluster = time.monotonic()
+            elif time.monotonic() - in_cluster > LEFT_AFTER:
                 end(self.note)
 
     def state(self) -> "dict[str, Any]":
         """The state for an answer."""
-        found = self.found if time.monotonic() - self.time < PATIENCE else {}
+        found = self.found
         primary = found.get("wsrep_cluster_status") == "Primary" and found.get("wsrep_ready") == "ON"
         state: dict[str, Any] = {
             "healthy": primary and found.get("wsrep_local_state") in (DONOR, SYNCED),

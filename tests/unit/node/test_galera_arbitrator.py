@@ -125,6 +125,6 @@ def test_it_leaves_gracefully_if_no_server_tells_that_it_has_the_data(
 ) -> None:
     with members.arbitrator(patience=2), members.server("a") as a:
         await_that(lambda: members.count("a") == 2, 120)
-        monkeypatch.setattr(galera_state, "PATIENCE", 0)
+        monkeypatch.setattr(galera_state.Watch, "state", lambda _: {"healthy": False})
         await_that(lambda: a.ask("SHOW STATUS LIKE 'wsrep_cluster_size'")[1] == "1", 120)
         assert a.ask("SHOW STATUS LIKE 'wsrep_cluster_status'")[1] == "Primary"

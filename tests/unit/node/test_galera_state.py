@@ -2,7 +2,9 @@
 
 import json
 import os
+import signal
 import threading
+import time
 from pathlib import Path
 
 import pytest
@@ -32,3 +34,20 @@ def test_only_a_member_of_the_cluster_is_healthy(tmp_path: Path, monkeypatch: py
     assert not galera_start.ask(place)["healthy"]
     note.write_text(json.dumps({"process": 2**22 + 1, "change": 7}))
     assert "change" not in galera_start.ask(place)
+
+
+@pytest.mark.needs(GALERA)
+def test_a_slow_server_stays_healthy_and_a_hung_one_does_not(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """HAProxy ends all connections to a server that isn't healthy. A busy one has needed 0.7 s for an answer."""
+    monkeypatch.setenv("USER", "root")
+    with running("--no-defaults", *galera(free_port()), f"--pid-file={tmp_path}/pid") as server:
+        (watch := galera_state.Watch(str(server.socket), str(tmp_path / "note"))).start()
+        await_that(lambda: watch.state()["healthy"])
+        process, stopped = int((tmp_path / "pid").read_text()), time.monotonic()
+        os.kill(process, signal.SIGSTOP)
+        try:
+            await_that(lambda: not watch.state()["healthy"], 10)
+            assert time.monotonic() - stopped > 0.8
+        finally:
+            os.kill(process, signal.SIGCONT)
+        await_that(lambda: watch.state()["healthy"])
