@@ -134,9 +134,9 @@ def _files(host: str, database: Database, cluster: Cluster) -> tuple[File, ...]:
         ),
         *agent_files("galera-server", "mariadb"),
         File(START, (node.source("galera_start"),), mode=0o755),
-        File(STATE, (node.source("galera_state"),), mode=0o755, restarts=(STATE_UNIT,)),
+        File(STATE, (node.source("galera_state"),), mode=0o755, restarts=(mariadb.UNIT,)),
         File(ACCOUNTS, (ACCOUNTS_OF_NEW_DATABASE,)),
-        File(f"/etc/systemd/system/{STATE_UNIT}", (_state_unit(host, cluster),), restarts=(STATE_UNIT,)),
+        File(f"/etc/systemd/system/{STATE_UNIT}", (_state_unit(host, cluster),), restarts=(mariadb.UNIT,)),
     )
 
 
@@ -218,6 +218,8 @@ StateDirectory={DATA.removeprefix("/var/lib/")}
 StateDirectoryMode=0700
 ExecStart=
 ExecStart={START} {DATA} {NOTE} {ACCOUNTS} {host} {places}
+# HAProxy takes a restart of galera-state for a failure of the server. So it loads its changed files only now.
+ExecStopPost=-+/usr/bin/systemctl --no-block try-restart {STATE_UNIT}
 """
 
 
