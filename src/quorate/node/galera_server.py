@@ -41,7 +41,7 @@ BEGIN NOT ATOMIC
         SET pause = 0.11;
         FOR idle IN (
             SELECT id, query_id FROM {CLIENTS} AND command = 'Sleep'
-            AND (time_ms BETWEEN 20 AND 50 OR time_ms > 1000)
+            AND (time_ms BETWEEN 20 AND 50 OR time_ms > IF(SYSDATE(3) < deadline - INTERVAL 1 SECOND, 1000, 20))
             AND id NOT IN (SELECT trx_mysql_thread_id FROM information_schema.innodb_trx)
         ) DO
             IF EXISTS (SELECT 1 FROM {CLIENTS} AND id = idle.id AND query_id = idle.query_id AND command = 'Sleep') THEN
@@ -55,7 +55,8 @@ END
 
 A client may send a statement before it learns of the end. So a connection is closed when its next use is unlikely: just
 after its return to a pool, where it is the last in line, or after a long time without use. In the first milliseconds
-the client may only have tested it. `innodb_trx` is only refreshed after 0.1 s without a reader.
+the client may only have tested it. In the last second any longer pause is enough, because a server that stops rejects
+statements. `innodb_trx` is only refreshed after 0.1 s without a reader.
 """
 
 

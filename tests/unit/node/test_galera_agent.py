@@ -1,8 +1,9 @@
 """The agent of a Galera server, run as by Pacemaker. A small program takes the server's place."""
 
 import contextlib
+import itertools
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 import pymysql
@@ -85,6 +86,22 @@ def test_before_a_stop_connections_end_between_their_transactions(agent: Agent, 
         assert (stop.result().returncode, stop.result().stderr, process(unit)) == (SUCCESS, "", None)
         assert (connected(), server.ask("SELECT n FROM own.t")) == (set(), ["7"])
     assert not (unit / "leaving").exists()
+
+
+@pytest.mark.needs(GALERA)
+def test_no_connection_of_a_pool_is_left_for_the_stop(agent: Agent) -> None:
+    """A server that stops rejects the next statement. These connections are never idle for a whole second."""
+    port = free_port()
+    agent("start")
+    with running("--no-defaults", *galera(free_port()), port=port) as server, ThreadPoolExecutor() as threads:
+        pool = [pymysql.connect(host="127.0.0.1", port=port, user="root") for _ in range(40)]
+        stop = threads.submit(agent, "stop", OCF_RESKEY_socket=str(server.socket))
+        for connection in itertools.cycle(pool):
+            if wait([stop], timeout=0.02).done:
+                break
+            with contextlib.suppress(pymysql.Error):
+                connection.query("DO 1")
+        assert server.ask("SELECT id FROM information_schema.processlist WHERE host LIKE '%:%'") == []
 
 
 def test_a_start_ends_an_interrupted_stop(agent: Agent, unit: Path) -> None:
