@@ -53,8 +53,8 @@ class Probing:
             await asyncio.sleep(READ_EVERY)
 
     def last_error(self) -> str:
-        """Why the latest failed operation failed."""
-        return next((write.detail for write in reversed(self._recent) if write.detail), "")
+        """Why the load isn't steady: the error of the latest failed operation, if there is one."""
+        return next((write.detail for write in reversed(self._recent) if write.detail), "no error, but late answers")
 
     async def stop(self) -> Record:
         """Stops the probe, waits for its last outcomes, and reads its complete record."""
