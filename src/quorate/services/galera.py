@@ -136,7 +136,7 @@ def _files(host: str, database: Database, cluster: Cluster) -> tuple[File, ...]:
         File(START, (node.source("galera_start"),), mode=0o755),
         File(STATE, (node.source("galera_state"),), mode=0o755, restarts=(mariadb.UNIT,)),
         File(ACCOUNTS, (ACCOUNTS_OF_NEW_DATABASE,)),
-        File(f"/etc/systemd/system/{STATE_UNIT}", (_state_unit(host, cluster),), restarts=(mariadb.UNIT,)),
+        File(f"/etc/systemd/system/{STATE_UNIT}", (_state_unit(host, cluster),), restarts=(STATE_UNIT,)),
     )
 
 
@@ -224,6 +224,7 @@ ExecStopPost=-+/usr/bin/systemctl --no-block try-restart {STATE_UNIT}
 
 
 def _state_unit(host: str, cluster: Cluster) -> str:
+    """A change restarts it at once, as a new address requires. That ends all connections to the server."""
     return f"""\
 [Unit]
 Description=Tells HAProxy and the other nodes the state of this node's MariaDB

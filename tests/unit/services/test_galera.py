@@ -235,7 +235,6 @@ def test_an_arbitrator_has_no_server_and_is_the_first_choice_for_the_address() -
 def test_the_state_of_a_running_server_has_no_gap_after_an_upgrade(cluster: Cluster) -> None:
     """HAProxy would end all connections to the server while `galera-state` restarts."""
     files = galera.blueprint(cluster.services.database, cluster).files["ctl1"]
-    own = [file for file in files if "galera-state" in file.path]
-    assert [file.restarts for file in own] == [("mariadb.service",)] * 2
+    assert [file.restarts for file in files if file.path == galera.STATE] == [("mariadb.service",)]
     (drop_in,) = (file for file in files if "mariadb.service.d" in file.path)
     assert re.search(f"^ExecStopPost=.* try-restart {galera.STATE_UNIT}$", "".join(drop_in.content), re.MULTILINE)
