@@ -186,6 +186,7 @@ def _is_good(site: Site, token: str) -> bool:
     return all(answer.stdout.strip() == "200" for answer in asked)
 
 
+@pytest.mark.long
 def test_keys_are_rotated_and_tokens_stay_good(openstack: Site) -> None:
     token = stock_client(openstack, "token", "issue")["id"]
     before = {each["name"]: each for each in openstack.json("keys", "show")}
@@ -195,6 +196,7 @@ def test_keys_are_rotated_and_tokens_stay_good(openstack: Site) -> None:
     assert openstack.json("apply")["changed"] is False
 
 
+@pytest.mark.long
 def test_images_are_unavailable_and_nobody_is_refused_while_identity_is_away(openstack: Site) -> None:
     """A 401 would have clients doubt their passwords."""
     front = ("crm_resource", "--resource", "front-address")
@@ -292,6 +294,7 @@ print(*concurrent.futures.ThreadPoolExecutor(24).map(status, sys.argv[1:] * 24))
 """
 
 
+@pytest.mark.long
 def test_a_new_keystone_permits_its_first_requests(openstack: Site) -> None:
     """Threads that ask for the policy while another one loads it would find no rules, and refuse with a 403."""
     token = stock_client(openstack, "token", "issue")["id"]

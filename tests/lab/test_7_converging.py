@@ -14,6 +14,7 @@ def _database(site: Site) -> str:
     return str(site.json("status", status=None)["active"]["database"])
 
 
+@pytest.mark.long
 def test_foreign_keys_a_newer_database_and_a_strange_broker_stop_it_at_once(openstack: Site) -> None:
     database = _database(openstack)
     keys, mark = "/etc/keystone/fernet-keys", "/var/lib/rabbitmq/mnesia/cluster"
