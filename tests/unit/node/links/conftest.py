@@ -111,6 +111,8 @@ def folder(tmp_path: Path) -> Iterator[Path]:
     install(tmp_path, seconds=3600)
     agents.script(tmp_path / "links", source("links.sh"))
     (tmp_path / "bin").mkdir()
+    (tmp_path / "calls").touch()
+    (tmp_path / "calls.seen").touch()
     (tmp_path / "state").write_text(state(*ATTRIBUTES))
     stubs = {"attrd_updater": ATTRD_UPDATER, "cibadmin": "#!/bin/sh\ncat FOLDER/state\n"}
     for name, text in stubs.items():
@@ -180,11 +182,14 @@ def variables(folder: Path, node: str = "ctl1") -> dict[str, str]:
 
 
 def calls(folder: Path) -> list[str]:
-    """The arguments of attrd_updater since the last call of this function, without the delay."""
-    file = folder / "calls"
-    recorded = file.read_text().splitlines() if file.exists() else []
-    file.unlink(missing_ok=True)
-    return [re.sub(r" --delay=\S+", "", line) for line in recorded]
+    """The arguments of attrd_updater since the last call of this function, without the delay.
+
+    The record is never deleted, because a watcher may add to it at any time.
+    """
+    seen = folder / "calls.seen"
+    before = seen.read_text()
+    seen.write_text(recorded := (folder / "calls").read_text())
+    return [re.sub(r" --delay=\S+", "", line) for line in recorded.removeprefix(before).splitlines()]
 
 
 def status(done: subprocess.CompletedProcess[str]) -> int:

@@ -117,3 +117,14 @@ def test_a_resource_that_a_release_without_watchers_has_started_continues(
         assert status(agent("monitor", program=program)) == SUCCESS
         assert len(watchers(folder)) == 1
     assert calls(folder) == []
+
+
+def test_no_call_is_missed_while_a_test_waits_for_it(folder: Path) -> None:
+    """The tests above read the calls while the watcher makes them."""
+    seen = []
+    with subprocess.Popen(["xargs", "-n", "1", folder / "bin/attrd_updater"], stdin=subprocess.PIPE) as caller:
+        caller.stdin.write(b"call\n" * 200)
+        caller.stdin.close()
+        while caller.poll() is None:
+            seen += calls(folder)
+    assert len(seen + calls(folder)) == 200
