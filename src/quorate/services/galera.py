@@ -218,7 +218,7 @@ StateDirectory={DATA.removeprefix("/var/lib/")}
 StateDirectoryMode=0700
 ExecStart=
 ExecStart={START} {DATA} {NOTE} {ACCOUNTS} {host} {places}
-# HAProxy takes a restart of galera-state for a failure of the server. So it loads its changed files only now.
+# HAProxy treats a restart of galera-state as a failure of the server. So a new version of it starts only now.
 ExecStopPost=-+/usr/bin/systemctl --no-block try-restart {STATE_UNIT}
 """
 

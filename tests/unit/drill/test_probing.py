@@ -24,7 +24,7 @@ def test_a_probe_runs_until_it_is_stopped(config: Config, tmp_path: Path) -> Non
         async with running(config, tmp_path) as probe:
             assert (tmp_path / "database.json").stat().st_mode & 0o777 == 0o600
             assert await probe.steady(0.5, time.time(), 10)
-            assert probe.last_error() == "no error, but late answers", "the only other reason not to be steady"
+            assert probe.last_error() == "no error, but late answers"
             record = await probe.stop()
         assert record.complete and len(record.writes) > 50
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from tests.programs import need
 
-pytest.register_assert_rewrite("tests.unit.node.agents")
+pytest.register_assert_rewrite(f"{__package__}.agents")
 
 
 @pytest.fixture(scope="session")
