@@ -6,7 +6,6 @@ own. So an interrupted drill is continued by the same commands.
 
 import asyncio
 import shlex
-import signal
 import sys
 import time
 from collections.abc import Mapping
@@ -97,7 +96,7 @@ class LabRebuilding:
             output, _ = await process.communicate()
         except asyncio.CancelledError:  # a terminal sends Ctrl-C to the process, too
             if process.returncode is None:
-                process.send_signal(signal.SIGINT)
+                process.terminate()  # not SIGINT: in a background job that is blocked
                 await process.communicate()
             raise
         if process.returncode:

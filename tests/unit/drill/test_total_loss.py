@@ -2,9 +2,12 @@
 
 import asyncio
 import dataclasses
+import signal
+import sys
 from pathlib import Path
 
 import pytest
+from tests.waiting import await_that
 
 from quorate.cli.drill_rebuilding import LabRebuilding
 from quorate.cli.lab import spec_of
@@ -148,3 +151,34 @@ def test_a_failed_command_has_its_message(site: Site) -> None:
     site.path.write_text("cluster: small\n")
     with pytest.raises(QuorateError, match=r"`quorate backup logs` failed: (?s:.*)`nodes` is missing"):
         asyncio.run(LabRebuilding(site, Hosts([]))._quorate("backup", "logs"))
+
+
+LONG_COMMAND = """\
+import pathlib, time
+from quorate.cli.signals import end_like_ctrl_c
+
+end_like_ctrl_c()
+pathlib.Path("begun").touch()
+for _ in range(300):
+    time.sleep(0.1)
+pathlib.Path("completed").touch()
+"""
+
+
+def test_a_drill_in_the_background_interrupts_its_command(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The command inherits a blocked SIGINT."""
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
+    monkeypatch.chdir(site.folder)
+    Path("command").write_text(f"#!{sys.executable}\n{LONG_COMMAND}")
+    Path("command").chmod(0o755)
+    monkeypatch.setattr(sys, "executable", "./command")
+
+    async def interrupted() -> None:
+        command = asyncio.create_task(LabRebuilding(site, Hosts([]))._quorate("apply"))
+        await asyncio.to_thread(await_that, Path("begun").exists)
+        command.cancel()
+        await command
+
+    with pytest.raises(asyncio.CancelledError):
+        asyncio.run(interrupted())
+    assert not Path("completed").exists()
