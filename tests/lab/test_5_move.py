@@ -20,26 +20,32 @@ cluster: move
 nodes: [ctl1, ctl2, ctl3]
 services:
 """
-BOTH = "  database: {replicated_by: galera}\n  messaging: {replicated_by: drbd}\n"
-"""Services that need the packages for Galera and for DRBD."""
-SETTINGS = "settings: {innodb_lock_wait_timeout: 21}"
-BEFORE, AFTER = (f"  database: {{replicated_by: {kind}, {SETTINGS}}}\n" for kind in ("drbd", "galera"))
+DATABASE = "  database: {{replicated_by: {}, settings: {{innodb_lock_wait_timeout: 21}}}}\n"
+WITH_DRBD = "  messaging: {replicated_by: drbd}\n"
 CUT_OFF = "Clients are cut off from here"
 
 
 @pytest.mark.long
 @pytest.mark.timeout(3600)
-def test_no_acknowledged_row_is_lost(tmp_path_factory: pytest.TempPathFactory) -> None:
+@pytest.mark.parametrize(
+    ("galera", "servers"), [("galera", NODES), ("galera, arbitrator: ctl3", NODES[:2])], ids=["servers", "arbitrator"]
+)
+def test_no_acknowledged_row_is_lost(
+    tmp_path_factory: pytest.TempPathFactory, galera: str, servers: tuple[str, ...]
+) -> None:
+    before, after = DATABASE.format("drbd"), DATABASE.format(galera)
+    both = after + WITH_DRBD
     example = tmp_path_factory.mktemp("move") / "example.yaml"
-    example.write_text(CLUSTER + BOTH)
-    for site in lab(example.with_name("move.yaml"), example):  # the nodes' image has all packages
+    example.write_text(CLUSTER + both)
+    for site in lab(example.with_name("move.yaml"), example):  # the image has the packages for both
         whole = site.file.read_text()
-        site.file.write_text(whole.replace(BOTH, BEFORE))
+        site.file.write_text(whole.replace(both, before))
+        site.quorate("init")
         site.quorate("apply")
         active = site.json("status")["active"]["database"]
         _sql(site, active, "CREATE DATABASE office; CREATE TABLE office.numbers (n INT PRIMARY KEY)")
         _sql(site, active, "CREATE USER clerk IDENTIFIED BY 'numbered' REQUIRE SSL; GRANT ALL ON office.* TO clerk")
-        site.file.write_text(whole.replace(BOTH, AFTER))
+        site.file.write_text(whole.replace(both, after))
         assert "clients of the database are cut off once" in site.quorate("plan").stdout
 
         with writing(site) as written:
@@ -50,7 +56,8 @@ def test_no_acknowledged_row_is_lost(tmp_path_factory: pytest.TempPathFactory) -
         print(f"{len(written['acknowledged'])} rows, the longest gap {written['longest']:.1f} s")
 
         assert site.json("apply")["changed"] is False
-        for node in NODES:
+        assert _sql(site, active, "SHOW STATUS LIKE 'wsrep_cluster_size'").split()[1] == "3"
+        for node in servers:
             found = set(map(int, _sql(site, node, "SELECT n FROM office.numbers").split()))
             assert found >= set(written["acknowledged"]), node
             assert _sql(site, node, "SELECT @@wsrep_on, @@innodb_lock_wait_timeout").split() == ["1", "21"]
@@ -73,7 +80,7 @@ def writing(site: Site) -> Iterator[dict[str, Any]]:
 
 def _interrupt(site: Site, by: signal.Signals) -> None:
     """Ends `apply` while the clients are cut off."""
-    argv = [QUORATE, "apply", "--file", site.file]
+    argv = ["env", "--default-signal=INT", QUORATE, "apply", "--file", site.file]  # a background job ignores it
     with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as applying:
         assert applying.stderr
         for line in applying.stderr:
