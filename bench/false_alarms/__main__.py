@@ -1,6 +1,7 @@
 """Looks for false alarms of a cluster under stress: `python -m bench.false_alarms FOLDER`, as root.
 
-Each configuration is examples/database.yaml with a value of `token`. It gets the stress once for each length of pauses.
+A configuration is examples/database.yaml with a value of `token`, or examples/galera.yaml. It gets the stress once for
+each length of pauses.
 The same command continues an interrupted run, and one with a higher --count adds rounds.
 """
 
@@ -9,12 +10,12 @@ from bench.shared import rounds
 
 from quorate.cli.signals import end_like_ctrl_c
 
-TOKENS = ("500ms", "750ms", "1s", "2s")
+CONFIGURATIONS = ("500ms", "750ms", "1s", "2s", trials.GALERA)
 
 
 def main() -> None:
     """Reads the options."""
-    parser = rounds.parser("bench.false_alarms", __doc__, TOKENS)
+    parser = rounds.parser("bench.false_alarms", __doc__, CONFIGURATIONS)
     parser.add_argument("--pause", action="append", type=int, metavar="MS", help="length of the nodes' pauses (200)")
     parser.add_argument("--minutes", type=int, default=60, metavar="N", help="of each stress (%(default)s)")
     given = parser.parse_args()
@@ -23,8 +24,8 @@ def main() -> None:
     if not given.report:
         end_like_ctrl_c()
         stresses = [trials.Stress(pause, given.minutes).name for pause in sorted(given.pause or [200])]
-        tokens = given.configuration or TOKENS
-        complete = rounds.run("bench.false_alarms.visit", folder, given.count, tokens, stresses, keep=given.keep)
+        names = given.configuration or CONFIGURATIONS
+        complete = rounds.run("bench.false_alarms.visit", folder, given.count, names, stresses, keep=given.keep)
     found = trials.load(folder)
     rounds.end(folder, trials.report(found) if found else "", complete=complete)
 

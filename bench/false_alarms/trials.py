@@ -10,12 +10,19 @@ from bench.shared import results
 from quorate.drill.audit.journals import Entry
 
 SIGNS = {
-    "late tokens": ("corosync", r"Token has not been received in"),
-    "lost tokens": ("corosync", r"A processor failed, forming new configuration"),
-    "failed actions": ("pacemaker-attrd", r"Setting fail-count-\S+ .*-> [1-9I]"),
-    "failovers": ("pacemaker-controld", r"Result of promote operation"),
+    "late tokens": {"corosync": r"Token has not been received in"},
+    "lost tokens": {"corosync": r"A processor failed, forming new configuration"},
+    "Galera views": {"mariadbd": r"WSREP: New COMPONENT"},
+    "failed actions": {"pacemaker-attrd": r"Setting fail-count-\S+ .*-> [1-9I]"},
+    "failovers": {
+        "pacemaker-controld": r"Result of promote operation",
+        "haproxy": r"^(Backup )?Server database/\S+ is DOWN\. .* [1-9]\d* sessions active",
+    },
 }
-"""By column: the program and the message in a journal."""
+"""By column and program: the message in a journal."""
+SOURCES = {source for sign in SIGNS.values() for source in sign}
+GALERA = "galera"
+"""The configuration with Galera. The others have DRBD, and are named after their token."""
 
 
 @dataclass(frozen=True)
@@ -43,6 +50,7 @@ class Trial:
 
     round: int
     token: str
+    """The name of the configuration."""
     pause: int
     seconds: float
     pauses: int
@@ -56,11 +64,11 @@ def count(entries: Sequence[Entry]) -> dict[str, int]:
     """How often each sign occurs. Several nodes log the same event, so the journal with the most counts."""
     nodes = {entry.node for entry in entries}
 
-    def on(node: str, source: str, pattern: str) -> int:
-        own = (entry for entry in entries if (entry.node, entry.source) == (node, source))
-        return sum(bool(re.search(pattern, entry.message)) for entry in own)
+    def on(node: str, sign: dict[str, str]) -> int:
+        own = (entry for entry in entries if entry.node == node and entry.source in sign)
+        return sum(bool(re.search(sign[entry.source], entry.message)) for entry in own)
 
-    return {name: max((on(node, *sign) for node in nodes), default=0) for name, sign in SIGNS.items()}
+    return {name: max((on(node, sign) for node in nodes), default=0) for name, sign in SIGNS.items()}
 
 
 def load(folder: Path) -> list[Trial]:
@@ -70,11 +78,11 @@ def load(folder: Path) -> list[Trial]:
 
 def report(trials: Iterable[Trial]) -> str:
     """A table in Markdown, with a row for each trial."""
-    head = ["`token`", "pause", "minutes", "pauses", *SIGNS, "fenced", "longest wait of writes"]
+    head = ["configuration", "pause", "minutes", "pauses", *SIGNS, "fenced", "longest wait of writes"]
     rows = [
         [
             *(each.token, f"{each.pause} ms", f"{each.seconds / 60:.1f}", str(each.pauses)),
-            *(str(each.signs[name]) for name in SIGNS),
+            *(str(each.signs.get(name, 0)) for name in SIGNS),
             *(", ".join(each.fenced) or "none", f"{each.gap:.1f} s"),
         ]
         for each in sorted(trials, key=lambda each: (each.token, each.pause, each.round))

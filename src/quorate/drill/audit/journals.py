@@ -8,7 +8,7 @@ SSH. For earlier boots that is no longer possible: their wall clock is assumed t
 import asyncio
 import json
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from quorate.errors import HostError
@@ -104,7 +104,7 @@ def parse(text: str, node: str, clock: Clock) -> list[Entry]:
     return entries
 
 
-async def collect(hosts: Hosts, nodes: Iterable[str], since: float) -> Journals:
+async def collect(hosts: Hosts, nodes: Iterable[str], since: float, sources: Collection[str] = SOURCES) -> Journals:
     """Reads the journals of all nodes in parallel. Nodes without a complete journal are in `unread`."""
     entries: list[Entry] = []
     clocks: dict[str, Clock] = {}
@@ -117,7 +117,7 @@ async def collect(hosts: Hosts, nodes: Iterable[str], since: float) -> Journals:
             argv = ["journalctl", "--no-pager", "--quiet", "--output=json"]
             argv += [f"--since=@{int(since + clock.offset - LARGEST_STEP)}"]
             argv += ["--output-fields=MESSAGE,SYSLOG_IDENTIFIER,_SOURCE_REALTIME_TIMESTAMP,_BOOT_ID"]
-            argv += [*(f"SYSLOG_IDENTIFIER={source}" for source in SOURCES), "+", DUMPED, "+", LOST]
+            argv += [*(f"SYSLOG_IDENTIFIER={source}" for source in sources), "+", DUMPED, "+", LOST]
             found = parse((await host.run(*argv, timeout=120)).stdout, node, clock)
             found = [entry for entry in found if entry.time >= int(since)]
             entries.extend(found)
