@@ -21,8 +21,8 @@ SIGNS = {
 }
 """By column and program: the message in a journal."""
 SOURCES = {source for sign in SIGNS.values() for source in sign}
-GALERA = "galera"
-"""The configuration with Galera. The others have DRBD, and are named after their token."""
+GALERA = "galera-"
+"""The name of a configuration is its token. With Galera it has this prefix."""
 
 
 @dataclass(frozen=True)

@@ -49,10 +49,9 @@ def visit(folder: Path, round_: int, name: str, measurements: Sequence[str], *, 
     Raises:
         QuorateError: the lab, the cluster or the stress couldn't be started.
     """
-    configuration = GALERA if name == trials.GALERA else DRBD
-    file = labs.cluster_file(folder, name if configuration is GALERA else f"token-{name}", configuration.cluster_file)
-    if configuration is DRBD:
-        file.write_text(f"{file.read_text()}token: {name}\n")
+    configuration = GALERA if name.startswith(trials.GALERA) else DRBD
+    file = labs.cluster_file(folder, f"token-{name}", configuration.cluster_file)
+    file.write_text(f"{file.read_text()}token: {name.removeprefix(trials.GALERA)}\n")
     site, shown = Site.open(file), progress()
     with labs.running(site, spec_of(site), folder / "failures" / f"{round_:02}-{name}", shown, keep=keep):
         configuration.set_up(site, shown)

@@ -22,6 +22,7 @@ While no server runs, the body has what `galera_start` has noted: how recent the
 import contextlib
 import json
 import os
+import re
 import select
 import signal
 import socket
@@ -34,9 +35,9 @@ if TYPE_CHECKING:
     from typing import Any
 
 INTERVAL = 0.2
-PATIENCE = 1.0
-"""Seconds for an answer of the server: as long as Galera waits for a member. With less, a busy server would lose all
-its connections while it is still in the cluster."""
+PATIENCE = 1
+"""Seconds for an answer of the server, or longer if Galera waits longer for a member. With less, a busy server would
+lose all its connections while it is still in the cluster."""
 CLIENT_PATIENCE = 0.2
 """Seconds in which a client must send its request, because the others wait for so long."""
 IP_FREEBIND = 15
@@ -52,10 +53,11 @@ VARIABLES = (
     *("wsrep_local_state", "wsrep_local_state_comment", "wsrep_ready"),
 )
 QUERY = f"SHOW GLOBAL STATUS WHERE Variable_name IN {VARIABLES}"
+OPTIONS = "wsrep_provider_options"
 
 CAPABILITIES = 0x0200 | 0x8000 | 0x80000
 """Protocol 4.1, its authentication, and authentication by plugin."""
-ERROR, END, QUERY_COMMAND = 0xFF, 0xFE, 0x03
+ERROR, END, LONG_TEXT, QUERY_COMMAND = 0xFF, 0xFE, 0xFC, 0x03
 
 
 class Connection:
@@ -86,7 +88,7 @@ class Connection:
         return bool(select.select([self.socket], [], [], seconds)[0])
 
     def pairs(self, query: str) -> "dict[str, str]":
-        """The result of a query with two columns of short texts."""
+        """The result of a query with two columns: a short text, and one of up to 64 KiB."""
         self._send(0, bytes([QUERY_COMMAND]) + query.encode())
         found, ends = {}, 0
         self._packet()  # the number of columns
@@ -95,8 +97,8 @@ class Connection:
             if packet[0] == END:
                 ends += 1
             elif ends == 1:
-                length = packet[0]
-                found[packet[1 : 1 + length].decode()] = packet[2 + length :].decode()
+                name, value = packet[1 : 1 + packet[0]], packet[1 + packet[0] :]
+                found[name.decode()] = value[3 if value[0] == LONG_TEXT else 1 :].decode()
         return found
 
     def _send(self, number: int, content: bytes) -> None:
@@ -133,6 +135,9 @@ class Watch(threading.Thread):
 
     def _follow(self, connection: Connection) -> None:
         """Reads it until the server closes the connection. Raises TimeoutError if it hangs."""
+        options = connection.pairs(f"SHOW GLOBAL VARIABLES LIKE '{OPTIONS}'").get(OPTIONS, "")
+        if seconds := re.search(r"evs\.suspect_timeout = PT(\d+)S", options):
+            connection.socket.settimeout(max(PATIENCE, int(seconds[1])))
         in_cluster = time.monotonic()
         while not connection.is_closed_within(INTERVAL):
             self.found = connection.pairs(QUERY)

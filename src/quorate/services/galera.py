@@ -156,6 +156,7 @@ def configuration(host: str, database: Database, cluster: Cluster) -> str:
     """
     own = cluster.internal_address(host)
     others = [each for each in reversed(database.on) if each != host]
+    options = galera_members.options(f"{own}:{REPLICATION_PORT}", mariadb.CERTIFICATE, galera_members.patience(cluster))
     return f"""\
 [mariadbd]
 bind-address                   = {own}
@@ -171,7 +172,7 @@ wsrep-cluster-name             = {cluster.name}
 wsrep-cluster-address          = {galera_members.servers(database, cluster)}
 wsrep-node-name                = {host}
 wsrep-node-address             = {own}
-wsrep-provider-options         = "{galera_members.options(f"{own}:{REPLICATION_PORT}", mariadb.CERTIFICATE)}"
+wsrep-provider-options         = "{options}"
 # While a server catches up, the others write only as fast as it does.
 wsrep-slave-threads            = 4
 # Just after a change of the writer, a read would otherwise miss the last commits of the other server.
@@ -251,12 +252,15 @@ WantedBy=multi-user.target
 def routing(host: str, servers: dict[str, str], database: Database, cluster: Cluster) -> str:
     """The sections of one host's HAProxy.
 
-    A dead server is noticed after two checks, in about a second. All connections to it end then, because a client would
-    wait for an answer for ever.
+    A dead server is noticed in about the time for which Galera waits. All connections to it end then, because a client
+    would wait for an answer for ever. One lost packet fails a check, because its connection has only the time of
+    `inter`, and TCP sends it again after a second. So there are four short checks for each second. A client's
+    connection has time for that repetition, because a failure would change the writer.
 
     A server that is about to stop keeps its connections. HAProxy would also send it new ones while it is in the table.
     A condition can't ask for this state of a server, but for the usable servers of a backend. So each has its own.
     """
+    seconds = galera_members.patience(cluster)
     peers = "".join(f"    peer {each} {cluster.internal_address(each)}:{PEERS_PORT}\n" for each in cluster.nodes)
     lines = "".join(
         f"    server {name} {address} id {number}{' backup' if name == host else ''}\n"
@@ -282,7 +286,7 @@ defaults database
     option log-health-checks
     option httpchk GET /
     http-check disable-on-404
-    timeout connect 1s
+    timeout connect {seconds + 1}s
     timeout check 500ms
     # MariaDB ends idle connections earlier.
     timeout client 9h
@@ -307,6 +311,6 @@ listen database
     # A connection that fails goes to another server, which is the writer from then on.
     retries 3
     option redispatch 1
-    default-server check port {STATE_PORT} inter 300ms fastinter 100ms downinter 500ms fall 2 rise 2 tcp-ut 5s \
-on-marked-down shutdown-sessions
+    default-server check port {STATE_PORT} inter 200ms fastinter 20ms downinter 500ms fall {4 * seconds} rise 2 \
+tcp-ut {seconds + 4}s on-marked-down shutdown-sessions
 {lines}{trackers}"""

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 
 from quorate import node
 from quorate.cluster.model import Cluster, Database
+from quorate.services import slow_nodes
 from quorate.services.parts import File, Listener, Part, Reach, Secret, Unit
 
 REPLICATION_PORT = 4567
@@ -23,8 +24,13 @@ def servers(database: Database, cluster: Cluster) -> str:
     return f"gcomm://{','.join(str(cluster.internal_address(each)) for each in database.on)}"
 
 
-def options(place: str, certificate: str) -> str:
-    """Galera's settings for a member that listens at `ADDRESS:PORT`.
+def patience(cluster: Cluster) -> int:
+    """Seconds without an answer after which a member is lost: more on slow nodes, up to Galera's default."""
+    return slow_nodes.stretched(1, cluster, 5)
+
+
+def options(place: str, certificate: str, seconds: int) -> str:
+    """Galera's settings for a member that listens at `ADDRESS:PORT`, and waits so many seconds for another one.
 
     By default the others notice a lost member after 5 s (`evs.suspect_timeout`), and execute no commit until then.
     `evs.keepalive_period` may be a third of that at most, or the member doesn't start. They agree on the new members
@@ -33,8 +39,8 @@ def options(place: str, certificate: str) -> str:
     chosen = {
         **dict.fromkeys(("socket.ssl_cert", "socket.ssl_key", "socket.ssl_ca"), certificate),
         "gmcast.listen_addr": f"ssl://{place}",
-        "gmcast.peer_timeout": "PT1S",
-        "evs.suspect_timeout": "PT1S",
+        "gmcast.peer_timeout": f"PT{seconds}S",
+        "evs.suspect_timeout": f"PT{seconds}S",
         "evs.keepalive_period": "PT0.3S",
         "evs.inactive_check_period": "PT0.1S",
         "evs.join_retrans_period": "PT0.1S",
@@ -48,7 +54,8 @@ def arbitrator(database: Database, cluster: Cluster, states: Iterable[str]) -> P
     if host is None:
         return Part()
     address = str(cluster.internal_address(host))
-    garbd = command(host, cluster.name, servers(database, cluster), f"{address}:{ARBITRATOR_PORT}", "%d/certificate")
+    place = f"{address}:{ARBITRATOR_PORT}"
+    garbd = command(host, cluster.name, servers(database, cluster), place, "%d/certificate", patience(cluster))
     files = (
         File(f"{FOLDER}/galera_servers.py", (node.source("galera_servers"),), restarts=(UNIT,)),
         File(f"{FOLDER}/galera-arbitrator", (node.source("galera_arbitrator"),), mode=0o755, restarts=(UNIT,)),
@@ -63,13 +70,14 @@ def arbitrator(database: Database, cluster: Cluster, states: Iterable[str]) -> P
     )
 
 
-def command(host: str, cluster: str, members: str, place: str, certificate: str) -> tuple[str, ...]:
+def command(host: str, cluster: str, members: str, place: str, certificate: str, seconds: int) -> tuple[str, ...]:
     """The command of garbd.
 
     It saves no members (`pc.recovery`): after a restart it doesn't know which changes it has confirmed.
     """
     address = place.partition(":")[0]
-    own = f"{options(place, certificate)};socket.ssl=yes;socket.ssl_cipher=;pc.recovery=no;base_host={address}"
+    shared = options(place, certificate, seconds)
+    own = f"{shared};socket.ssl=yes;socket.ssl_cipher=;pc.recovery=no;base_host={address}"
     return ("/usr/bin/garbd", f"--name={host}", f"--group={cluster}", f"--address={members}", f"--options={own}")
 
 

@@ -21,6 +21,9 @@ from quorate.services import galera_members
 
 pytestmark = pytest.mark.needs(GALERA, "garbd")
 
+SECONDS = 4
+"""On a busy machine, a member may need longer than a second."""
+
 
 class Members:
     """The places of two servers and an arbitrator."""
@@ -36,12 +39,8 @@ class Members:
             arguments = (*place.split(":"), str(folder / name / "socket"), str(folder / name / "note"))
             threading.Thread(target=galera_state.main, args=arguments, daemon=True).start()
 
-    def patient(self, options: str) -> str:
-        """On a busy machine, a member may need longer than a second."""
-        return options.replace("=PT1S", "=PT4S")
-
     def server(self, name: str, joins: str = "") -> contextlib.AbstractContextManager[Server]:
-        shared = self.patient(galera_members.options(f"127.0.0.1:{self.ports[name]}", str(self.certificate)))
+        shared = galera_members.options(f"127.0.0.1:{self.ports[name]}", str(self.certificate), SECONDS)
         *options, provider = mariadb.galera(self.ports[name], self.ports.get(joins, 0))
         own = f"--wsrep-provider-options={shared};{provider.partition(';')[2]}"
         return mariadb.running(
@@ -56,7 +55,7 @@ class Members:
         program.write_text(source("galera_arbitrator").replace("PATIENCE = 15.0", f"PATIENCE = {patience}"))
         servers = f"gcomm://127.0.0.1:{self.ports['a']},127.0.0.1:{self.ports['b']}"
         place = f"127.0.0.1:{self.ports['arbitrator']}"
-        garbd = map(self.patient, galera_members.command("c", "lab", servers, place, str(self.certificate)))
+        garbd = galera_members.command("c", "lab", servers, place, str(self.certificate), SECONDS)
         argv = [sys.executable, program, *self.states.values(), "--", *garbd]
         with (
             (self.folder / "log").open("wb") as log,

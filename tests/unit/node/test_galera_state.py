@@ -37,17 +37,22 @@ def test_only_a_member_of_the_cluster_is_healthy(tmp_path: Path, monkeypatch: py
 
 
 @pytest.mark.needs(GALERA)
-def test_a_slow_server_stays_healthy_and_a_hung_one_does_not(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize("seconds", [1, 3])
+def test_a_slow_server_stays_healthy_and_a_hung_one_does_not(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seconds: int
+) -> None:
     """HAProxy ends all connections to a server that isn't healthy. A busy one has needed 0.7 s for an answer."""
     monkeypatch.setenv("USER", "root")
-    with running("--no-defaults", *galera(free_port()), f"--pid-file={tmp_path}/pid") as server:
+    *options, provider = galera(free_port())
+    provider += f";evs.keepalive_period=PT0.3S;evs.suspect_timeout=PT{seconds}S"
+    with running("--no-defaults", *options, provider, f"--pid-file={tmp_path}/pid") as server:
         (watch := galera_state.Watch(str(server.socket), str(tmp_path / "note"))).start()
         await_that(lambda: watch.state()["healthy"])
         process, stopped = int((tmp_path / "pid").read_text()), time.monotonic()
         os.kill(process, signal.SIGSTOP)
         try:
             await_that(lambda: not watch.state()["healthy"], 10)
-            assert time.monotonic() - stopped > 0.8
+            assert time.monotonic() - stopped > 0.8 * seconds
         finally:
             os.kill(process, signal.SIGCONT)
         await_that(lambda: watch.state()["healthy"])

@@ -7,6 +7,7 @@ import socket
 import subprocess
 import threading
 from collections.abc import Iterator
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -36,6 +37,7 @@ class Server:
 
     def __init__(self, name: str, address: str) -> None:
         self.name, self.healthy, self.leaving = name, True, False
+        self.failures, self.checks = 0, 0
         self._sockets = [socket.create_server((address, port)) for port in (3306, galera.STATE_PORT)]
         for each, answer in zip(self._sockets, (self._greet, self._tell), strict=True):
             threading.Thread(target=self._serve, args=(each, answer), daemon=True).start()
@@ -54,7 +56,8 @@ class Server:
     def _tell(self, connection: socket.socket) -> None:
         with connection, contextlib.suppress(OSError):
             connection.recv(4096)
-            status = 503 if not self.healthy else 404 if self.leaving else 200
+            self.failures, self.checks = self.failures - 1, self.checks + 1
+            status = 503 if not self.healthy or self.failures >= 0 else 404 if self.leaving else 200
             connection.sendall(f"HTTP/1.0 {status} State\r\n\r\n".encode())
 
     def close(self) -> None:
@@ -165,6 +168,33 @@ def test_a_writer_that_leaves_keeps_its_connections_and_gets_no_more(
         servers["ctl1"].leaving = False
         await_that(lambda: router.status("ctl1") == "UP")
         assert {router.writer() for _ in range(10)} == {"ctl2"}
+
+
+@pytest.mark.needs("haproxy")
+@pytest.mark.parametrize(("token", "failures"), [(1, 3), (3, 11)])
+def test_a_few_failed_checks_cut_off_no_client(
+    cluster: Cluster, servers: dict[str, Server], tmp_path: Path, token: int, failures: int
+) -> None:
+    """One lost packet fails a check."""
+    cluster, writer = cluster.model_copy(update={"token": timedelta(seconds=token)}), servers["ctl1"]
+    with contextlib.closing(Router(tmp_path, "ctl3", cluster)) as router:
+        await_that(lambda: writer.checks > 1 and router.writer() == "ctl1")
+        _, client = router.connect()
+        writer.failures = failures
+        await_that(lambda: writer.failures < -1)
+        assert router.writer() == "ctl1"
+        client.settimeout(0.1)
+        with pytest.raises(TimeoutError):  # it is still connected
+            client.recv(1)
+
+
+@pytest.mark.parametrize(("token", "seconds"), [("500ms", 1), ("1s", 1), ("3s", 3), ("30s", 5)])
+def test_all_members_wait_longer_for_slow_nodes(token: str, seconds: int) -> None:
+    database = "{replicated_by: galera, arbitrator: ctl3}"
+    text = f"cluster: lab\ntoken: {token}\nnodes: [ctl1, ctl2, ctl3]\nservices: {{database: {database}}}\n"
+    for host in work_out(load(text.encode(), "lab.yaml")).hosts.values():
+        settings = "".join(str(part) for file in host.files for part in file.content)
+        assert f"gmcast.peer_timeout=PT{seconds}S;evs.suspect_timeout=PT{seconds}S;" in settings
 
 
 @pytest.mark.needs("haproxy")
