@@ -253,9 +253,11 @@ def routing(host: str, servers: dict[str, str], database: Database, cluster: Clu
     """The sections of one host's HAProxy.
 
     A dead server is noticed in about the time for which Galera waits. All connections to it end then, because a client
-    would wait for an answer for ever. One lost packet fails a check, because its connection has only the time of
-    `inter`, and TCP sends it again after a second. So there are four short checks for each second. A client's
-    connection has time for that repetition, because a failure would change the writer.
+    would wait for an answer for ever.
+
+    One lost SYN fails a check: the check must connect within `inter`, and TCP retransmits only after a second. So a
+    server is down only after several short checks. `timeout connect` allows one retransmission for a client, because a
+    failed connection would change the writer.
 
     A server that is about to stop keeps its connections. HAProxy would also send it new ones while it is in the table.
     A condition can't ask for this state of a server, but for the usable servers of a backend. So each has its own.
