@@ -23,9 +23,10 @@ import pathlib, time
 FOLDER = pathlib.Path(__file__).parent
 
 def application(environ, start):
-    (FOLDER / "begun").touch()
-    while not (FOLDER / "may end").exists():
-        time.sleep(0.01)
+    if environ["PATH_INFO"] == "/v3":  # not a health check
+        (FOLDER / "begun").touch()
+        while not (FOLDER / "may end").exists():
+            time.sleep(0.01)
     start("200 OK", [("Content-Length", "2")])
     return [b"ok"]
 """
@@ -52,11 +53,11 @@ def test_before_a_planned_stop_a_server_keeps_its_requests_and_gets_no_more(
     whole: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     folder = tmp_path / "api"
-    entry = ENTRY.replace("while not", 'while environ["PATH_INFO"] == "/v3" and not')
-    with contextlib.closing(Api(folder, part("identity", whole), "identity", entry)) as api:
+    with contextlib.closing(Api(folder, part("identity", whole), "identity", ENTRY)) as api:
         monkeypatch.setattr(Balancer, "trusted", folder / "tls/ca.pem", raising=False)
         with contextlib.closing(Balancer(tmp_path, whole, [api])) as balancer, balancer.connect() as client:
             client.sendall(b"POST /v3 HTTP/1.0\r\nContent-Length: 0\r\n\r\n")
+            await_that((folder / "begun").exists)
             (folder / "leaving-identity-api").touch()
             await_that(lambda: balancer.status("s0") == "NOLB")
             assert balancer.ask().startswith(b"HTTP/1.1 503 "), "there is no other server"
