@@ -141,7 +141,7 @@ def test_a_stop_ends_the_processes_that_use_the_mount(
 ) -> None:
     need("fuser")
     agent("start")
-    command = f"{trap} cd {tmp_path}/new/data && echo there && while :; do read -r line; done"
+    command = f"{trap} cd {tmp_path}/new/data && echo there && read -r line"
     argv = [*node.enter, "sh", "-c", command]
     with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as user:
         assert user.stdout
