@@ -9,6 +9,7 @@ from quorate.cluster.loading import load
 
 from .conftest import EXAMPLES, Site, assert_quick_without_changes, lab
 from .test_5_backup import await_copy, permit
+from .writing import create_table, rows, sql, writing
 
 NODES = ("ctl1", "ctl2", "ctl3")
 
@@ -49,18 +50,18 @@ def test_another_host_continues_the_schedule_and_any_second_comes_back(
         site.quorate("apply")
         writer = site.await_ready()["active"]["database"]
         maker = next(node for node in ("ctl3", "ctl2") if node != writer)
-        _sql(site, writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
+        sql(site, writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
         await_copy(site, maker, 0)
-        _sql(site, writer, "INSERT INTO precious.things VALUES (1), (2)")
+        sql(site, writer, "INSERT INTO precious.things VALUES (1), (2)")
         await_copy(site, maker, time.time())
 
         site.quorate("lab", "power", "off", maker)
-        _sql(site, writer, "INSERT INTO precious.things VALUES (3)")
+        sql(site, writer, "INSERT INTO precious.things VALUES (3)")
         await_copy(site, next(node for node in reversed(NODES) if node not in (maker, writer)), time.time())
-        until = int(_sql(site, writer, "SELECT SLEEP(1.1); SELECT UNIX_TIMESTAMP()").split()[-1])
-        _sql(site, writer, "SELECT SLEEP(1.1); DROP TABLE precious.things")
+        until = int(sql(site, writer, "SELECT SLEEP(1.1); SELECT UNIX_TIMESTAMP()").split()[-1])
+        sql(site, writer, "SELECT SLEEP(1.1); DROP TABLE precious.things")
         site.quorate("restore", "--yes", "--at", datetime.fromtimestamp(until, UTC).strftime("%Y-%m-%dT%H:%M:%SZ"))
-        assert _sql(site, writer, "SELECT COUNT(*) FROM precious.things") == "3"
+        assert sql(site, writer, "SELECT COUNT(*) FROM precious.things") == "3"
         site.quorate("lab", "power", "on", maker)
         site.await_ready()
         await_copy(site, maker, time.time())
@@ -80,18 +81,33 @@ def test_one_server_continues_with_the_vote_of_an_arbitrator(tmp_path_factory: p
             site.quorate("drill", "power-loss", "--on", target, "--rate", "20")
 
 
-def _sql(site: Site, node: str, statements: str) -> str:
-    return site.on(node, "mariadb", "--skip-column-names", "--batch", "--execute", statements).strip()
+@pytest.mark.long
+@pytest.mark.timeout(3600)
+def test_the_token_changes_while_a_client_writes(tmp_path_factory: pytest.TempPathFactory) -> None:
+    """The servers restart one at a time, so their time-outs differ for a while."""
+    for site in lab(tmp_path_factory.mktemp("token") / "galera.yaml", EXAMPLES / "galera.yaml"):
+        site.quorate("apply")
+        create_table(site, "ctl1")
+        plain, boots = site.file.read_text(), [site.boot(node) for node in NODES]
+        with writing(site) as written:
+            for seconds in (5, 1):
+                site.file.write_text(f"token: {seconds}s\n{plain}")
+                site.quorate("apply")
+                for node in NODES:
+                    assert f"evs.suspect_timeout = PT{seconds}S" in sql(site, node, "SELECT @@wsrep_provider_options")
+        assert written["longest"] < 5
+        assert all(rows(site, node) >= set(written["acknowledged"]) for node in NODES)
+        assert [site.boot(node) for node in NODES] == boots, "no node was fenced"
 
 
 def _assert_deleted_data_comes_back(site: Site) -> None:
     writer = site.json("status")["active"]["database"]
     other = next(node for node in NODES if node != writer)
-    _sql(site, writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
-    _sql(site, writer, "INSERT INTO precious.things VALUES (1), (2)")
+    sql(site, writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
+    sql(site, writer, "INSERT INTO precious.things VALUES (1), (2)")
     assert f"Back up the database of {writer}" not in site.quorate("backup").stderr, "another server has the same data"
     site.quorate("backup", "verify")
-    _sql(site, writer, "DROP TABLE precious.things")
+    sql(site, writer, "DROP TABLE precious.things")
     site.quorate("restore", "--yes")
-    assert _sql(site, other, "SELECT COUNT(*) FROM precious.things") == "2", "on all servers"
+    assert sql(site, other, "SELECT COUNT(*) FROM precious.things") == "2", "on all servers"
     site.quorate("backup", "clean", "--yes")
