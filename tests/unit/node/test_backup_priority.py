@@ -37,5 +37,7 @@ def test_it_has_its_normal_priority_while_commits_are_blocked(program: subproces
         assert after(b"copying ...") == os.SCHED_IDLE
         assert after(backup.LOCKING) == os.SCHED_OTHER
         assert after(backup.UNLOCKED) == os.SCHED_IDLE
-    watch.join(10)
+        log.close()
+        watch.join(10)
+        assert not watch.is_alive()
     sender.close()
