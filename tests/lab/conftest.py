@@ -64,6 +64,10 @@ class Site:
             assert done.returncode == 0, f"{command} on {node}: {done.stdout}{done.stderr}"
         return done.stdout + done.stderr
 
+    def sql(self, node: str, statements: str) -> str:
+        """Runs SQL on a node's own server. Returns the rows without a header."""
+        return self.on(node, "mariadb", "--skip-column-names", "--batch", "--execute", statements).strip()
+
     def python(self, *words: object) -> list[str]:
         """The command for Python in the lab's network."""
         return [*map(str, (QUORATE, "lab", "run", "--file", self.file, "--", sys.executable, *words))]

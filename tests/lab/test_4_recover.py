@@ -93,18 +93,14 @@ def _refused(site: Site, node: str) -> str:
     return site.quorate("recover", "database", "--from", node, "--yes", status=1).stderr
 
 
-def _sql(site: Site, node: str, query: str) -> list[str]:
-    return site.on(node, "mariadb", "--skip-column-names", "--batch", "--execute", query).splitlines()
-
-
 def _start(site: Site, active: str) -> None:
-    _sql(site, active, "CREATE OR REPLACE DATABASE copies; CREATE TABLE copies.written (t TEXT)")
+    site.sql(active, "CREATE OR REPLACE DATABASE copies; CREATE TABLE copies.written (t TEXT)")
     _write(site, active, "by both")
 
 
 def _write(site: Site, node: str, text: str) -> None:
-    _sql(site, node, f"INSERT INTO copies.written VALUES ('{text}')")
+    site.sql(node, f"INSERT INTO copies.written VALUES ('{text}')")
 
 
 def _written(site: Site, node: str) -> list[str]:
-    return _sql(site, node, "SELECT t FROM copies.written")
+    return site.sql(node, "SELECT t FROM copies.written").splitlines()

@@ -9,7 +9,7 @@ from quorate.cluster.loading import load
 
 from .conftest import EXAMPLES, Site, assert_quick_without_changes, lab
 from .test_5_backup import await_copy, permit
-from .writing import create_table, rows, sql, writing
+from .writing import create_table, rows, writing
 
 NODES = ("ctl1", "ctl2", "ctl3")
 
@@ -50,18 +50,18 @@ def test_another_host_continues_the_schedule_and_any_second_comes_back(
         site.quorate("apply")
         writer = site.await_ready()["active"]["database"]
         maker = next(node for node in ("ctl3", "ctl2") if node != writer)
-        sql(site, writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
+        site.sql(writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
         await_copy(site, maker, 0)
-        sql(site, writer, "INSERT INTO precious.things VALUES (1), (2)")
+        site.sql(writer, "INSERT INTO precious.things VALUES (1), (2)")
         await_copy(site, maker, time.time())
 
         site.quorate("lab", "power", "off", maker)
-        sql(site, writer, "INSERT INTO precious.things VALUES (3)")
+        site.sql(writer, "INSERT INTO precious.things VALUES (3)")
         await_copy(site, next(node for node in reversed(NODES) if node not in (maker, writer)), time.time())
-        until = int(sql(site, writer, "SELECT SLEEP(1.1); SELECT UNIX_TIMESTAMP()").split()[-1])
-        sql(site, writer, "SELECT SLEEP(1.1); DROP TABLE precious.things")
+        until = int(site.sql(writer, "SELECT SLEEP(1.1); SELECT UNIX_TIMESTAMP()").split()[-1])
+        site.sql(writer, "SELECT SLEEP(1.1); DROP TABLE precious.things")
         site.quorate("restore", "--yes", "--at", datetime.fromtimestamp(until, UTC).strftime("%Y-%m-%dT%H:%M:%SZ"))
-        assert sql(site, writer, "SELECT COUNT(*) FROM precious.things") == "3"
+        assert site.sql(writer, "SELECT COUNT(*) FROM precious.things") == "3"
         site.quorate("lab", "power", "on", maker)
         site.await_ready()
         await_copy(site, maker, time.time())
@@ -94,7 +94,7 @@ def test_the_token_changes_while_a_client_writes(tmp_path_factory: pytest.TempPa
                 site.file.write_text(f"token: {seconds}s\n{plain}")
                 site.quorate("apply")
                 for node in NODES:
-                    assert f"evs.suspect_timeout = PT{seconds}S" in sql(site, node, "SELECT @@wsrep_provider_options")
+                    assert f"evs.suspect_timeout = PT{seconds}S" in site.sql(node, "SELECT @@wsrep_provider_options")
         assert written["longest"] < 5
         assert all(rows(site, node) >= set(written["acknowledged"]) for node in NODES)
         assert [site.boot(node) for node in NODES] == boots, "no node was fenced"
@@ -103,11 +103,11 @@ def test_the_token_changes_while_a_client_writes(tmp_path_factory: pytest.TempPa
 def _assert_deleted_data_comes_back(site: Site) -> None:
     writer = site.json("status")["active"]["database"]
     other = next(node for node in NODES if node != writer)
-    sql(site, writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
-    sql(site, writer, "INSERT INTO precious.things VALUES (1), (2)")
+    site.sql(writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")
+    site.sql(writer, "INSERT INTO precious.things VALUES (1), (2)")
     assert f"Back up the database of {writer}" not in site.quorate("backup").stderr, "another server has the same data"
     site.quorate("backup", "verify")
-    sql(site, writer, "DROP TABLE precious.things")
+    site.sql(writer, "DROP TABLE precious.things")
     site.quorate("restore", "--yes")
-    assert sql(site, other, "SELECT COUNT(*) FROM precious.things") == "2", "on all servers"
+    assert site.sql(other, "SELECT COUNT(*) FROM precious.things") == "2", "on all servers"
     site.quorate("backup", "clean", "--yes")

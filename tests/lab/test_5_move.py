@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from .conftest import QUORATE, Site, await_that, lab
-from .writing import create_table, rows, sql, writing
+from .writing import create_table, rows, writing
 
 NODES = ("ctl1", "ctl2", "ctl3")
 CLUSTER = """\
@@ -48,10 +48,10 @@ def test_no_acknowledged_row_is_lost(
             site.quorate("apply")
 
         assert site.json("apply")["changed"] is False
-        assert sql(site, active, "SHOW STATUS LIKE 'wsrep_cluster_size'").split()[1] == "3"
+        assert site.sql(active, "SHOW STATUS LIKE 'wsrep_cluster_size'").split()[1] == "3"
         for node in servers:
             assert rows(site, node) >= set(written["acknowledged"]), node
-            assert sql(site, node, "SELECT @@wsrep_on, @@innodb_lock_wait_timeout").split() == ["1", "21"]
+            assert site.sql(node, "SELECT @@wsrep_on, @@innodb_lock_wait_timeout").split() == ["1", "21"]
         aside = "volume database on ctl1, 1.0 GiB\nvolume database on ctl2, 1.0 GiB\n"
         assert site.quorate("clean", "--yes").stdout == aside
 
@@ -71,5 +71,5 @@ def _interrupt(site: Site, by: signal.Signals) -> None:
 def _await_rows(site: Site, node: str) -> None:
     """The old database continues."""
     count = "SELECT COUNT(*) FROM office.numbers"
-    before = int(sql(site, node, count))
-    await_that(lambda: int(sql(site, node, count)) > before, "clients write again")
+    before = int(site.sql(node, count))
+    await_that(lambda: int(site.sql(node, count)) > before, "clients write again")

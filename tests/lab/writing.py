@@ -13,19 +13,15 @@ from .conftest import QUORATE, Site
 ROWS = Path(__file__).with_name("numbered_rows.py")
 
 
-def sql(site: Site, node: str, statements: str) -> str:
-    return site.on(node, "mariadb", "--skip-column-names", "--batch", "--execute", statements).strip()
-
-
 def create_table(site: Site, node: str) -> None:
     """Creates the client's table and account."""
-    sql(site, node, "CREATE DATABASE office; CREATE TABLE office.numbers (n INT PRIMARY KEY)")
-    sql(site, node, "CREATE USER clerk IDENTIFIED BY 'numbered' REQUIRE SSL; GRANT ALL ON office.* TO clerk")
+    site.sql(node, "CREATE DATABASE office; CREATE TABLE office.numbers (n INT PRIMARY KEY)")
+    site.sql(node, "CREATE USER clerk IDENTIFIED BY 'numbered' REQUIRE SSL; GRANT ALL ON office.* TO clerk")
 
 
 def rows(site: Site, node: str) -> set[int]:
     """The numbers that a server has."""
-    return set(map(int, sql(site, node, "SELECT n FROM office.numbers").split()))
+    return set(map(int, site.sql(node, "SELECT n FROM office.numbers").split()))
 
 
 @contextmanager

@@ -37,7 +37,8 @@ class Server:
 
     def __init__(self, name: str, address: str) -> None:
         self.name, self.healthy, self.leaving = name, True, False
-        self.failures, self.checks = 0, 0
+        self.checks = 0
+        self.failing_checks = range(0)
         self._sockets = [socket.create_server((address, port)) for port in (3306, galera.STATE_PORT)]
         for each, answer in zip(self._sockets, (self._greet, self._tell), strict=True):
             threading.Thread(target=self._serve, args=(each, answer), daemon=True).start()
@@ -56,8 +57,8 @@ class Server:
     def _tell(self, connection: socket.socket) -> None:
         with connection, contextlib.suppress(OSError):
             connection.recv(4096)
-            self.failures, self.checks = self.failures - 1, self.checks + 1
-            status = 503 if not self.healthy or self.failures >= 0 else 404 if self.leaving else 200
+            self.checks += 1
+            status = 503 if not self.healthy or self.checks in self.failing_checks else 404 if self.leaving else 200
             connection.sendall(f"HTTP/1.0 {status} State\r\n\r\n".encode())
 
     def close(self) -> None:
@@ -180,8 +181,9 @@ def test_a_few_failed_checks_cut_off_no_client(
     with contextlib.closing(Router(tmp_path, "ctl3", cluster)) as router:
         await_that(lambda: writer.checks > 1 and router.writer() == "ctl1")
         _, client = router.connect()
-        writer.failures = failures
-        await_that(lambda: writer.failures < -1)
+        first = writer.checks + 2
+        writer.failing_checks = range(first, first + failures)
+        await_that(lambda: writer.checks > first + failures)
         assert router.writer() == "ctl1"
         client.settimeout(0.1)
         with pytest.raises(TimeoutError):  # it is still connected
