@@ -287,6 +287,9 @@ CONSOLE_BACKEND = """\
     timeout tunnel 1h
     # The server starts a process for each connection.
     timeout connect 5s
+    # HAProxy requires these two as in the backend whose checks it follows.
+    option httpchk
+    http-check disable-on-404
 """
 
 
