@@ -10,7 +10,11 @@ changes may be on one node alone. So a node begins the cluster only if
 - no data is newer, and it is the first of those with the same data.
 
 A node that doesn't answer may have newer data, or may run the cluster. So the others wait for it. Only an operator can
-know that it is lost for good. A file `WITHOUT` + its name, on any node, says so.
+know that it is lost for good. A file `WITHOUT` + its name, on any node, says so for one start. The same holds for a
+node that can't read the position of its data: an unknown position is never an old one.
+
+Galera erases the position in its file during every schema change. After a crash in that time, the storage engine still
+has it. The change may be half done, so such a node gets a copy of all data, or gives one to all others.
 
 The nodes ask each other through `galera_state`. A node notes that it begins, and then asks the others once more. So two
 nodes never begin at the same time.
@@ -43,8 +47,13 @@ if TYPE_CHECKING:
 
 SERVER = "/usr/sbin/mariadbd"
 WITHOUT = "/run/quorate-without-"
+STARTED = time.time()
 POSITION, VIEW = "grastate.dat", "gvwstate.dat"
 """Galera's files: the position of an orderly stop, and the last members."""
+TABLES, TRANSFER = "ibdata1", "sst_in_progress"
+"""The first one exists if there is data, the second one while another node's data replaces it."""
+INSTALLING = "quorate_installing"
+"""Exists until a new database is complete."""
 INTERVAL = 0.5
 TIMEOUT = 1.0
 START_LIMIT = 900
@@ -65,13 +74,15 @@ def decide(own: str, nodes: "Mapping[str, State]", without: "Collection[str]" = 
         return REJOIN if nodes[own]["view"] else f"{running[0]} has no majority of the servers"
     if beginning := [name for name, state in others.items() if state.get("begins")]:
         return f"{beginning[0]} begins the cluster"
-    if silent := unknown(nodes, without):
+    if silent := [name for name in unknown(nodes, without) if name != own]:
         return f"{' and '.join(silent)} may have newer data"
+    if "change" not in nodes[own]:
+        return "the position of its own data is unknown"
     known = {name: state for name, state in nodes.items() if "change" in state}
     if len({state["cluster"] for state in known.values() if state["change"] > NEVER_STARTED}) > 1:
         return "the nodes have data of different clusters"
-    newest = max(known, key=lambda name: known[name]["change"])
-    if known[newest]["change"] == DAMAGED:
+    newest = max(known, key=lambda name: (known[name]["change"], not known[name].get("interrupted")))
+    if known[newest]["change"] <= NEVER_STARTED and any(state["change"] == DAMAGED for state in known.values()):
         return "no node has usable data"
     return BEGIN if newest == own else f"{newest} has the newest data, and begins the cluster"
 
@@ -81,29 +92,31 @@ def unknown(nodes: "Mapping[str, State]", without: "Collection[str]" = ()) -> "l
     return [name for name, state in nodes.items() if "change" not in state and name not in without]
 
 
-def position(data: str) -> "tuple[str, int]":
-    """The cluster of this node's data, and its last change."""
-    try:
-        with open(f"{data}/{POSITION}", encoding="ascii") as file:
-            saved = dict(re.findall(r"^(\w+): +(\S+)", file.read(), re.MULTILINE))
-    except FileNotFoundError:
-        return "", NEVER_STARTED
-    if not saved.keys() >= {"uuid", "seqno"}:  # the file is empty until the first transfer has ended
-        return recovered() if os.path.exists(f"{data}/ibdata1") else ("", NEVER_STARTED)
-    cluster, change = saved["uuid"], int(saved["seqno"])
-    if not cluster.strip("0-"):
-        return "", DAMAGED
-    return (cluster, change) if change >= 0 else recovered()
+def position(data: str) -> "dict[str, Any]":
+    """The `cluster` of this node's data, its last `change`, and whether Galera's work on it was `interrupted`. The
+    first two are missing if they are unknown.
+    """
+    saved: dict[str, str] = {}
+    with contextlib.suppress(FileNotFoundError), open(f"{data}/{POSITION}", encoding="ascii", errors="replace") as file:
+        saved = dict(re.findall(r"^(\w+): +(\S+)", file.read(), re.MULTILINE))
+    if saved.get("uuid", "").strip("0-") and "seqno" in saved:
+        change = int(saved["seqno"])
+        return {"cluster": saved["uuid"], "change": change} if change >= 0 else recovered()
+    if os.path.exists(f"{data}/{TRANSFER}"):
+        return {"cluster": "", "change": DAMAGED, "interrupted": True}
+    if not os.path.exists(f"{data}/{TABLES}") or os.path.exists(f"{data}/{INSTALLING}"):
+        return {"cluster": "", "change": NEVER_STARTED}
+    return recovered() | {"interrupted": True}
 
 
-def recovered() -> "tuple[str, int]":
-    """The same after a crash: MariaDB finds it in the logs of its storage engine."""
+def recovered() -> "dict[str, Any]":
+    """The position after a crash: MariaDB finds it in the logs of its storage engine."""
     done = subprocess.run([SERVER, "--wsrep-recover", "--disable-log-error"], capture_output=True, text=True)
-    found = re.search(r"WSREP: Recovered position: ([\w-]+):(-?\d+)", done.stderr)
-    if done.returncode or not found:
-        sys.stderr.write(done.stderr)
-        raise SystemExit("MariaDB can't recover its data")
-    return found[1], max(int(found[2]), DAMAGED)
+    found = re.search(r"WSREP: Recovered position: ([\w-]+):(\d+)", done.stderr)
+    if done.returncode or not found or not found[1].strip("0-"):
+        sys.stderr.write(f"{done.stderr}MariaDB can't find the position of its data\n")
+        return {}
+    return {"cluster": found[1], "change": int(found[2])}
 
 
 def ask(endpoint: str) -> "State":
@@ -123,8 +136,12 @@ def ask(endpoint: str) -> "State":
 
 
 def lost(own: str, nodes: "Mapping[str, State]") -> "set[str]":
-    """The nodes that an operator has declared as lost, here or on another node."""
-    here = {name for name in nodes if name != own and os.path.exists(WITHOUT + name)}
+    """The nodes that an operator has declared as lost during this start, here or on another node."""
+    here = set()
+    for name in nodes.keys() - {own}:
+        with contextlib.suppress(FileNotFoundError):
+            if os.path.getmtime(WITHOUT + name) >= STARTED:  # after an earlier one, the node may have been repaired
+                here.add(name)
     return here.union(*(state.get("without", ()) for state in nodes.values()))
 
 
@@ -157,7 +174,8 @@ def wait(own: str, endpoints: "Mapping[str, str]", path: str, note: "dict[str, A
         if decision in (JOIN, REJOIN, BEGIN):
             note["without"] = unknown(nodes)
             return decision
-        note |= {"begins": False, "waits": decision, "unknown": unknown(nodes, without), "without": sorted(without)}
+        awaited = [name for name in unknown(nodes, without) if name != own]
+        note |= {"begins": False, "waits": decision, "unknown": awaited, "without": sorted(without)}
         write(path, note)
         if decision != said:
             sys.stderr.write(f"waiting: {decision}\n")
@@ -169,28 +187,39 @@ def wait(own: str, endpoints: "Mapping[str, str]", path: str, note: "dict[str, A
 def options(decision: str, data: str, accounts: str, note: "State") -> "Iterator[str]":
     """Prepares the data, and gives the options of the server."""
     if decision != REJOIN:
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(f"{data}/{VIEW}")
+        remove(f"{data}/{VIEW}")
     if decision == BEGIN:
         yield "--wsrep-new-cluster"
+        remove(f"{data}/{TRANSFER}")  # of a transfer of single changes, which leaves the data usable
         if note["change"] == NEVER_STARTED:
             install(data, accounts)
             return
-        if note["without"]:
-            # A new history: a lost node that comes back after all must not continue with changes that others lack.
-            os.unlink(f"{data}/{POSITION}")
+        if note["without"] or note.get("interrupted"):
+            # A new history, so all others get a copy. A lost node that comes back after all must not continue with
+            # changes that others lack, and no other node has the part of an interrupted schema change.
+            remove(f"{data}/{POSITION}")
             yield f"--wsrep-start-position={uuid.uuid4()}:{note['change']}"
             return
         permit(f"{data}/{POSITION}")
-    if note["change"] > NEVER_STARTED:
+    else:
+        remove(f"{data}/{INSTALLING}")
+    if note.get("change", DAMAGED) > NEVER_STARTED and not note.get("interrupted"):
         yield f"--wsrep-start-position={note['cluster']}:{note['change']}"
+
+
+def remove(path: str) -> None:
+    """Removes a file, if it exists."""
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(path)
 
 
 def install(data: str, accounts: str) -> None:
     """Creates a new database, in which only root can log in, through the Unix socket; and the given accounts."""
     command = ["mariadb-install-db", f"--datadir={data}", f"--extra-file={accounts}", "--skip-name-resolve"]
     command += ["--auth-root-authentication-method=socket", "--auth-root-socket-user=root", "--skip-test-db"]
-    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+    with open(f"{data}/{INSTALLING}", "w", encoding="ascii"):
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+    remove(f"{data}/{INSTALLING}")
 
 
 def permit(path: str) -> None:
@@ -206,10 +235,10 @@ def permit(path: str) -> None:
 
 def main(data: str, path: str, accounts: str, own: str, *nodes: str) -> "NoReturn":
     """Decides, and becomes MariaDB."""
-    cluster, change = position(data)
-    view = os.path.exists(f"{data}/{VIEW}") and os.path.getsize(f"{data}/{VIEW}") > 0
-    note = {"process": os.getpid(), "cluster": cluster, "change": change, "view": view, "begins": False, "waits": ""}
-    note["without"] = []
+    note = position(data) | {"process": os.getpid(), "begins": False, "waits": "", "without": []}
+    # Without a position in its file, Galera would take the data of the running server for newer, whatever it is.
+    has_view = os.path.exists(f"{data}/{VIEW}") and os.path.getsize(f"{data}/{VIEW}") > 0
+    note["view"] = has_view and "change" in note and not note.get("interrupted")
     decision = wait(own, dict(each.split("=", 1) for each in nodes), path, note)
     arguments = list(options(decision, data, accounts, note))
     if decision != BEGIN:
