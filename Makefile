@@ -1,7 +1,11 @@
-.PHONY: demo test test-long check unit setup down
+.PHONY: cloud demo test test-long check unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
+
+# The reference cloud in containers, with a first server and the power cut of a controller. Root.
+cloud:
+	@$(MAKE) --no-print-directory demo FILE=examples/cloud-ceph.yaml
 
 # A database that survives a power cut, on three real nodes on this machine. Root.
 demo:

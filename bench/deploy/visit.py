@@ -14,7 +14,7 @@ from bench.deploy.trials import Trial
 from bench.shared import labs, results, rounds
 from bench.shared.place import Place
 
-from quorate.cli.lab import spec_of
+from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.cli.site import Site
 from quorate.errors import QuorateError

@@ -19,7 +19,7 @@ from bench.failover.trials import Injection
 from bench.shared import labs, results, rounds
 from bench.shared.place import Place
 
-from quorate.cli.lab import spec_of
+from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.cli.site import Site
 from quorate.lab import LabSpec

@@ -24,7 +24,7 @@ from bench.shared.client import SERVICE, client
 from bench.shared.place import Place
 from bench.shared.waiting import require
 
-from quorate.cli.lab import spec_of
+from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.cli.site import Site
 from quorate.cluster.model import Use

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from bench.shared import labs, rounds
 
-from quorate.cli.lab import spec_of
+from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.cli.signals import end_like_ctrl_c
 from quorate.cli.site import Site

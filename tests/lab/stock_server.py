@@ -9,7 +9,6 @@ import contextlib
 import io
 import shlex
 import sys
-import tempfile
 import urllib.request
 
 from openstackclient import shell
@@ -27,14 +26,7 @@ def openstack(command: str) -> str:
 
 
 def image() -> None:
-    system = guest.build()
-    parts = f"--property os_command_line='{guest.COMMAND_LINE}'"
-    for name, kind, file in (("kernel", "aki", system.kernel), ("ramdisk", "ari", system.initramfs)):
-        formats = f"--disk-format {kind} --container-format {kind}"
-        parts += f" --property {name}_id=" + openstack(f"image create {formats} --file {file} -f value -c id {name}")
-    with tempfile.NamedTemporaryFile() as disk:
-        disk.truncate(1 << 20)
-        openstack(f"image create --disk-format raw --file {disk.name} {parts} stock")
+    openstack(f"image create --disk-format raw --file {guest.build().disk} stock")
     openstack(f"flavor create --ram {guest.MEMORY} stock")
 
 

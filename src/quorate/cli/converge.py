@@ -16,6 +16,7 @@ from quorate.cli import backup_settings, clouds
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
 from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, steps, volume_stores
+from quorate.converge.ceph_access import ceph_steps
 from quorate.converge.compute_nodes import Result
 from quorate.errors import QuorateError, Refused
 from quorate.hosts import Hosts
@@ -139,13 +140,9 @@ def converge(site: Site, shown: Progress | None = None) -> Outcome:
 
 def _converging(site: Site, hosts: Hosts) -> Converging:
     # The inspection also collects the state that `live` needs. So a run without changes needs no second one.
-    return Converging(
-        site.cluster,
-        site.design,
-        steps(site.design, site.secret),
-        hosts,
-        also=requests(site.design),
-    )
+    all_steps = steps(site.design, site.secret)
+    all_steps = (*all_steps, *ceph_steps(site.cluster, all_steps, site.secret))
+    return Converging(site.cluster, site.design, all_steps, hosts, also=requests(site.design))
 
 
 def _compute_nodes(site: Site, hosts: Hosts) -> ComputeNodes:

@@ -35,6 +35,7 @@ def demo(
     began: Annotated[
         float | None, typer.Option("--began", help="Start of the time measurement, in seconds since 1970.")
     ] = None,
+    nodes: lab.NodesOption = None,
 ) -> None:
     """Start the lab, set up the cluster, cut the power of the active database node, and measure the outage.
 
@@ -43,7 +44,7 @@ def demo(
     began = began or time.time()
     site = Site.open(file)
     system = first_server.prepare(site) if site.cluster.compute_nodes else None
-    lab.bring_up(site)
+    lab.bring_up(site, nodes=nodes)
     site.enter()
     outcome = converge.converge(site)
     server, options = None, DEFAULTS

@@ -17,7 +17,7 @@ from quorate.drill.tools.membership import ClusterMembership
 from quorate.drill.tools.packages import DesignPackages
 from quorate.drill.tools.processes import UnitProcesses
 from quorate.hosts import Hosts
-from quorate.lab import DropSpec, Lab
+from quorate.lab import DropSpec, Lab, Nodes
 
 
 def tools(site: Site, hosts: Hosts) -> Tools:
@@ -42,6 +42,7 @@ def tools(site: Site, hosts: Hosts) -> Tools:
         certificates=_Certificates(site, hosts),
         rebuilding=LabRebuilding(site, hosts) if anywhere.backups else None,
         in_lab=True,
+        in_containers=site.lab.spec.nodes is Nodes.CONTAINERS,
     )
 
 

@@ -24,7 +24,7 @@ def prepare(site: Site) -> System:
     _provider_network(site)
     with progress().phase("System of the first server"):
         files = guest.build()
-    return System(files.kernel, files.initramfs, guest.COMMAND_LINE, guest.MEMORY)
+    return System(files.disk, guest.MEMORY)
 
 
 def create(site: Site, system: System) -> FirstServer:

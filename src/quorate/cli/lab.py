@@ -1,11 +1,9 @@
-"""`quorate lab`: a copy of the cluster on this machine, made of virtual machines, to test failures on."""
+"""`quorate lab`: a copy of the cluster on this machine, made of containers or virtual machines, to test failures on."""
 
 import dataclasses
 import enum
 import json
 import os
-from collections.abc import Iterator, Mapping
-from ipaddress import IPv4Interface, IPv4Network
 from pathlib import Path
 from typing import Annotated
 
@@ -15,16 +13,17 @@ from rich.table import Table
 
 from quorate.cli import clouds
 from quorate.cli.facility import Twin
+from quorate.cli.lab_spec import choose_nodes, spec_of
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site, read_file
-from quorate.cluster.model import Cluster, Host, Services
 from quorate.cluster.twin import twin
-from quorate.design.model import Design, HostDesign
+from quorate.credentials.secrets import new_ceph_key
 from quorate.errors import InputError
-from quorate.lab import BmcSpec, Lab, LabSpec, LinkSpec, MachineSpec, NetworkSpec, SoftwareSpec
+from quorate.lab import Lab, Nodes
 from quorate.lab.machine import Condition
 from quorate.lab.spec import BMC_SECONDS
 from quorate.proof.dependencies.damage import Damage
+from quorate.services import ceph
 
 app = typer.Typer(help="Run a copy of the cluster on this machine, to test failures on.", no_args_is_help=True)
 
@@ -34,12 +33,16 @@ def register(commands: typer.Typer) -> None:
     commands.add_typer(app, name="lab")
 
 
-COMPUTE_MEMORY = "3G"
-"""The memory of a compute node: QEMU emulates the servers, and each takes 200 MB and more."""
-EXTERNAL = IPv4Network("198.19.0.0/16")
-"""The addresses of provider networks. Sites don't route this range (RFC 2544)."""
 NO_EFFECT = "no effect, everything that depends on it is redundant"
 NodeArgument = Annotated[str, typer.Argument(help="A node of the cluster file.", metavar="NODE")]
+NodesOption = Annotated[
+    Nodes | None,
+    typer.Option(
+        "--nodes",
+        help="The kind of nodes. Containers are faster; DRBD and some faults need kernels.",
+        show_default="containers for a cloud on Ceph, else kernels",
+    ),
+]
 
 
 class Power(enum.StrEnum):
@@ -67,9 +70,10 @@ def up(
     bmc_delay: Annotated[
         float, typer.Option(metavar="SECONDS", min=0, max=60, help="The time that a BMC takes for each answer.")
     ] = BMC_SECONDS,
+    nodes: NodesOption = None,
 ) -> None:
     """Start the lab, or restore it to the state described by the cluster file."""
-    bring_up(Site.open(_twin_of(site) if site else file), bare=bare, bmc_delay=bmc_delay)
+    bring_up(Site.open(_twin_of(site) if site else file), bare=bare, bmc_delay=bmc_delay, nodes=nodes)
 
 
 def _twin_of(path: Path) -> Path:
@@ -91,12 +95,17 @@ def _twin_of(path: Path) -> Path:
     return beside
 
 
-def bring_up(site: Site, *, bare: bool = False, bmc_delay: float = BMC_SECONDS) -> None:
+def bring_up(site: Site, *, bare: bool = False, bmc_delay: float = BMC_SECONDS, nodes: Nodes | None = None) -> None:
     """Creates missing secrets and certificates and starts the lab. Raises LabError."""
+    spec = spec_of(site, bare=bare, nodes=choose_nodes(site, nodes))
+    site.secrets.create(())
+    for name in {ceph.secret(use, site.cluster) for use in site.cluster.ceph_uses}:
+        if not site.secrets.path(name).exists():
+            site.secrets.replace(name, new_ceph_key())
     site.make_secrets()
     site.secrets.create(f"bmc-{name}" for name in site.cluster.compute_nodes)
     clouds.write(site)
-    site.lab.up(spec_of(site, bare=bare).model_copy(update={"bmc_seconds": bmc_delay}), progress())
+    site.lab.up(spec.model_copy(update={"bmc_seconds": bmc_delay}), progress())
 
 
 @app.command()
@@ -242,84 +251,3 @@ def _with_node(file: ClusterFile, node: str) -> Site:
             todo=f"name one of: {', '.join(site.cluster.all_hosts)}",
         )
     return site
-
-
-def spec_of(site: Site, *, bare: bool = False) -> LabSpec:
-    """The lab for a site: machines, networks and packages from its cluster file."""
-    cluster, packages = site.cluster, _packages(site.design.hosts)
-    bmcs = IPv4Network((next(iter(cluster.nodes.values())).bmc.ipmi, 24), strict=False)
-    return LabSpec(
-        name=cluster.name,
-        machines=(*_controllers(site), *_compute_nodes(site, bmcs, bare=bare)),
-        networks=(
-            *(
-                NetworkSpec(name=network.name, client=_client_address(cluster, site.design, network.name))
-                for network in cluster.networks.values()
-            ),
-            *_provider_networks(cluster),
-        ),
-        bmc_network=NetworkSpec(name="bmc", client=IPv4Interface((bmcs[-2], bmcs.prefixlen))),
-        packages=() if bare else packages,
-        offline=packages if bare else (),
-        memory=_memory(cluster.services),
-        # The label's partition table and LVM's own take less than that; the file is sparse.
-        data_bytes=sum(volume.size for volume in site.design.volumes) + (1 << 30),
-    )
-
-
-def _packages(hosts: Mapping[str, HostDesign]) -> tuple[str, ...]:
-    return tuple(sorted({package for host in hosts.values() for package in host.packages}))
-
-
-def _controllers(site: Site) -> Iterator[MachineSpec]:
-    for node in site.cluster.nodes.values():
-        bmc = BmcSpec(address=node.bmc.ipmi, user=node.bmc.user, password_file=site.secrets.path(f"bmc-{node.name}"))
-        has_switch = bool(site.cluster.provider_interfaces(node.name))
-        yield MachineSpec(name=node.name, links=_links(site.cluster, node), bmc=bmc, has_switch=has_switch)
-
-
-def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[MachineSpec]:
-    """They have an image of their own. Their BMCs get free addresses, because the cluster doesn't use them."""
-    packages = _packages(site.design.compute_hosts)
-    software = SoftwareSpec(packages=() if bare else packages, offline=packages if bare else ())
-    taken = {node.bmc.ipmi for node in site.cluster.nodes.values()}
-    free = (address for address in map(bmcs.__getitem__, range(127, 0, -1)) if address not in taken)
-    for node, address in zip(site.cluster.compute_nodes.values(), free, strict=False):
-        bmc = BmcSpec(address=address, user="admin", password_file=site.secrets.path(f"bmc-{node.name}"))
-        yield MachineSpec(
-            name=node.name,
-            links=_links(site.cluster, node),
-            bmc=bmc,
-            software=software,
-            memory=COMPUTE_MEMORY,
-            has_switch=True,
-        )
-
-
-def _links(cluster: Cluster, host: Host) -> tuple[LinkSpec, ...]:
-    links = [LinkSpec(network=name, address=each.address, nic=each.nic or name) for name, each in host.links.items()]
-    interfaces = cluster.provider_interfaces(host.name).items()
-    return (*links, *(LinkSpec(network=name, address=None, nic=nic) for name, nic in interfaces))
-
-
-def _provider_networks(cluster: Cluster) -> Iterator[NetworkSpec]:
-    """The provider networks. This host has the first address of a network on each, as its gateway."""
-    networks = cluster.services.network.provider_networks if cluster.services.network else ()
-    for name, network in zip(networks, EXTERNAL.subnets(new_prefix=24), strict=False):
-        yield NetworkSpec(name=name, client=IPv4Interface((network[1], network.prefixlen)))
-
-
-def _memory(services: Services) -> str:
-    """The memory of a machine. It takes only what its programs use."""
-    if services.compute or services.network or services.block_storage or services.orchestration:
-        return "4G"
-    return "1G" if list(services.declared()) == ["database"] else "2G"
-
-
-def _client_address(cluster: Cluster, design: Design, network: str) -> IPv4Interface:
-    """The address of the operator and the clients on a network: the highest free one."""
-    cidr = cluster.networks[network].cidr
-    taken = {host.address_on(network) for host in cluster.all_hosts.values() if network in host.links}
-    taken |= {service.address for service in design.services.values()}
-    free = next(address for address in reversed(list(cidr.hosts())) if address not in taken)
-    return IPv4Interface((free, cidr.prefixlen))

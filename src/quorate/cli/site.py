@@ -144,6 +144,8 @@ class Site:
 
     def secret(self, name: str) -> bytes:
         """The value of a `Secret` in a generated file: a secret or a certificate. Raises InputError, Refused."""
+        if name.startswith(internal.SSH):
+            return internal.ssh_key(self.internal_authority, name)
         if name.startswith(internal.PREFIX):
             return self.internal_authority.read(name.removeprefix(internal.PREFIX))
         if name.startswith(authority.PREFIX):

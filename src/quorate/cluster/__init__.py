@@ -10,6 +10,7 @@ schema_base        the base of all sections: strict types, no unknown keys
 schema_facility    the keys of the sections `facility` and `waivers`
 values             checks of single values: addresses, sizes, durations
 stores             checks of the stores of images and volumes
+ceph               the section `ceph`: its keys, defaults and checks
 service_settings   the site's own settings of services: their shape and values
 backup_places      where backups are stored: a folder, an SSH server or a bucket of S3
 units              durations and sizes with their units, `30s` and `2GiB`

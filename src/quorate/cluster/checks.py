@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from itertools import combinations, product
 
+from quorate.cluster.ceph import problems as ceph_problems
 from quorate.cluster.facility_checks import problems as facility_problems
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
 from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Messaging, Network, Use
@@ -67,6 +68,7 @@ def problems(file: File) -> Iterator[Problem]:
     ):
         yield from check(file)
     yield from service_problems(file.written, file.cluster)
+    yield from ceph_problems(file.cluster)
     yield from provider_network_problems(file.written, file.cluster)
     yield from facility_problems(file.written, file.cluster)
 

@@ -9,16 +9,19 @@ from datetime import date, timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import Any, TypeVar
 
+from quorate.cluster.ceph import work_out_ceph
 from quorate.cluster.facility import Need, Waiver
 from quorate.cluster.facility_defaults import work_out_facility
 from quorate.cluster.findings import Path
 from quorate.cluster.model import (
+    CEPH,
     SINGLE_THREADED_PROCESSES,
     Api,
     Backup,
     BlockStorage,
     Bmc,
     Cluster,
+    Compute,
     ComputeNode,
     Database,
     Image,
@@ -95,6 +98,7 @@ ENGINES = {
 }
 BACKUP_TO = "Write the folder for backups: `backup: {to: /srv/backup}`."
 ONLY_ONE = "the only supported value"
+HAS_CEPH = "the file has the section `ceph`"
 ENOUGH = "enough for a new cluster"
 
 _NOWHERE = IPv4Network("0.0.0.0/32")
@@ -116,7 +120,10 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         {
             "database": _database(worked, written.services.database, list(nodes), networks),
             "messaging": _messaging(worked, written.services.messaging, list(nodes), networks),
-            **{name: _api(worked, name, body, list(nodes), hypervisors, networks) for name, body in apis.items()},
+            **{
+                name: _api(worked, name, body, list(nodes), hypervisors, networks, has_ceph=written.ceph is not None)
+                for name, body in apis.items()
+            },
         }
     )
     objectives = _objectives(worked, written.objectives, list(services.declared()))
@@ -134,6 +141,7 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         services=services,
         objectives=objectives,
         facility=work_out_facility(worked.origins, written.facility),
+        ceph=work_out_ceph(worked, written.ceph),
         waivers=_waivers(worked, written.waivers),
         compute_nodes={
             name: _compute_node(worked, FIRST_COMPUTE_NODE + index, name, node, networks)
@@ -374,13 +382,15 @@ def _api(
     nodes: list[str],
     hypervisors: tuple[str, ...],
     networks: dict[str, Network],
+    *,
+    has_ceph: bool,
 ) -> Api:
     path = ("services", name)
     engine = worked.choose((*path, "engine"), written.engine, ENGINES[name], ONLY_ONE)
     settings = _settings(worked, (*path, "settings"), written.settings)
     if written.files is not None:
         worked.origins[(*path, "files")] = (*path, "files")
-    store = _store(worked, path, written)
+    store = _store(worked, path, written, has_ceph=has_ceph)
     is_replicated = store is not None and store.kind == "drbd"
     count, why = (2, "the first two nodes") if is_replicated else (len(nodes), "every node")
     on = worked.choose((*path, "on"), written.on, tuple(nodes[:count]), why)
@@ -403,12 +413,16 @@ def _api(
         api = SingleThreadedApi(**dict(api), processes=processes)
         if isinstance(written, WrittenNetworkService):
             return work_out_network(worked, written, api, hypervisors)
+        disks, why = (CEPH, HAS_CEPH) if has_ceph else ("local", "needs no external storage")
+        return Compute(**dict(api), disks=worked.choose((*path, "disks"), written.disks, disks, why))
     return api
 
 
-def _store(worked: Worked, service: Path, written: WrittenApi) -> Store | None:
-    """The store of images or volumes. Volumes have none by default: the site may have back ends of its own."""
+def _store(worked: Worked, service: Path, written: WrittenApi, *, has_ceph: bool) -> Store | None:
+    """The store of images or volumes. Without Ceph, volumes have none by default: the site may have back ends."""
     path = (*service, "store")
+    if has_ceph and isinstance(written, WrittenImage | WrittenBlockStorage):
+        return worked.choose(path, written.store, Store(kind=CEPH), HAS_CEPH)
     if isinstance(written, WrittenImage):
         return worked.choose(path, written.store, Store(kind="drbd"), "needs no external storage")
     if not isinstance(written, WrittenBlockStorage) or written.store is None:

@@ -15,6 +15,8 @@ from quorate.cluster.facility import Facility, Need, Waiver
 
 SINGLE_THREADED_PROCESSES = 8
 """The usual number of processes of an API with one thread per process, on any host."""
+CEPH = "ceph"
+"""The section of the cluster file, and the store that refers to it."""
 
 
 class Model(BaseModel):
@@ -162,7 +164,7 @@ class Store(Model):
     """Where images or volumes are. `options` go to the service unchanged, except `export` and `mount_options`."""
 
     kind: str
-    """`drbd`, a name from `stores.py`, or the path of a driver's class."""
+    """`drbd`, `ceph`, a name from `stores.py`, or the path of a driver's class."""
     options: dict[str, str] = {}
 
 
@@ -218,6 +220,13 @@ class SingleThreadedApi(Api):
     """The processes of its API on each node."""
 
 
+class Compute(SingleThreadedApi):
+    """Nova."""
+
+    disks: str = "local"
+    """Where servers have the disks that aren't volumes: `local` or `ceph`."""
+
+
 class NetworkService(SingleThreadedApi):
     """Neutron."""
 
@@ -249,7 +258,7 @@ class Services(Model):
     identity: Api | None = None
     image: Image | None = None
     placement: Api | None = None
-    compute: SingleThreadedApi | None = None
+    compute: Compute | None = None
     network: NetworkService | None = None
     block_storage: BlockStorage | None = Field(default=None, alias="block-storage")
     orchestration: Api | None = None
@@ -265,6 +274,15 @@ def is_replicated(service: Database | Messaging | Api) -> bool:
     if isinstance(service, Image | BlockStorage):
         return service.store is not None and service.store.kind == "drbd"
     return isinstance(service, Database | Messaging) and service.replicated_by == "drbd"
+
+
+class Ceph(Model):
+    """A Ceph cluster that the site has. Its uses are `images`, `volumes`, `backups` and `servers`."""
+
+    monitors: tuple[IPv4Address, ...]
+    pools: dict[str, str]
+    users: dict[str, str]
+    """By use, as the pools; without `client.`."""
 
 
 class Objective(Model):
@@ -292,6 +310,19 @@ class Cluster(Model):
     facility: Facility = Facility()
     waivers: tuple[Waiver, ...] = ()
     compute_nodes: dict[str, ComputeNode] = {}
+    ceph: Ceph | None = None
+
+    @property
+    def ceph_uses(self) -> tuple[str, ...]:
+        """What the services store in Ceph."""
+        image, volumes, compute = self.services.image, self.services.block_storage, self.services.compute
+        stores = {
+            "images": image and image.store.kind,
+            "volumes": volumes and volumes.store and volumes.store.kind,
+            "backups": volumes and volumes.backup and volumes.backup.kind,
+            "servers": compute and compute.disks,
+        }
+        return tuple(use for use, store in stores.items() if store == CEPH)
 
     @property
     def all_hosts(self) -> dict[str, Node | ComputeNode]:

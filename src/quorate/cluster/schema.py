@@ -7,6 +7,7 @@ from typing import Annotated, TypeVar
 
 from pydantic import BeforeValidator, Field
 
+from quorate.cluster.ceph import WrittenCeph, WrittenPools, WrittenUsers
 from quorate.cluster.findings import Path
 from quorate.cluster.schema_base import Written
 from quorate.cluster.schema_facility import (
@@ -177,6 +178,7 @@ class WrittenCompute(WrittenApi):
     """Compute's control plane."""
 
     engine: Annotated[str | None, BeforeValidator(word("nova"))] = None
+    disks: Annotated[str | None, BeforeValidator(word("local", "ceph"))] = None
     processes: Processes = None
 
 
@@ -263,6 +265,7 @@ class WrittenCluster(Written):
     networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
     token: Token = None
     disk_timeout: DiskTimeout = None
+    ceph: Declared[WrittenCeph] = None
     services: WrittenServices = WrittenServices()
     objectives: dict[str, WrittenObjective] = Field(default_factory=dict)
     facility: WrittenFacility = WrittenFacility()
@@ -278,6 +281,9 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
     ("compute-nodes", "NODE", "links", "NETWORK"): WrittenLink,
     ("compute-nodes", "NODE", "bmc"): WrittenBmc,
     ("networks", "NETWORK"): WrittenNetwork,
+    ("ceph",): WrittenCeph,
+    ("ceph", "pools"): WrittenPools,
+    ("ceph", "users"): WrittenUsers,
     ("services",): WrittenServices,
     ("services", "database"): WrittenDatabase,
     ("services", "database", "backup"): WrittenBackup,

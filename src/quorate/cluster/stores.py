@@ -1,6 +1,6 @@
 """Stores of images, volumes and backups of volumes: checks of their keys, which have the same form.
 
-A store is `drbd`, or the name of an external one with its options: `{rbd: {rbd_pool: volumes}}`. Options are those of
+A store is `drbd`, `ceph`, or the name of another one with its options: `{rbd: {rbd_pool: volumes}}`. These are those of
 Glance or Cinder. NFS has two of Quorate's own, `export` and `mount_options`.
 """
 
@@ -36,7 +36,7 @@ class Stores:
     """Further checks of the options of `nfs`."""
     driver: str = "(?!)"
     """A pattern for other names, those of drivers."""
-    built_in: tuple[str, ...] = ("drbd",)
+    built_in: tuple[str, ...] = ("drbd", "ceph")
     """The stores without options."""
     section: str = "main"
     """The section of `file` with the options."""
@@ -50,6 +50,8 @@ class Stores:
         if not isinstance(value, dict) or len(value) != 1:
             raise wrong("bad-store", f"this is {kind(value)}, but must be {either}one store with its options", todo)
         ((name, options),) = value.items()
+        if name in self.built_in:
+            raise wrong("bad-store", f"`{name}` has no options here", f"Write only `{name}`.")
         if name not in self.external and not re.fullmatch(self.driver, str(name), re.ASCII):
             known = [*self.built_in, *self.external]
             raise wrong("unknown-word", f"{quoted(name)} is not {self.what}", suggestion(str(name), known))
@@ -123,7 +125,7 @@ VOLUME_BACKUPS = Stores(
     example='{nfs: {export: "10.20.0.90:/backups"}}',
     program="Cinder",
     file="cinder.conf",
-    built_in=(),
+    built_in=("ceph",),
     section="DEFAULT",
 )
 

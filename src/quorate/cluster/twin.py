@@ -87,12 +87,13 @@ def _edits(cluster: Cluster) -> Iterator[Edit]:
             yield f"the volume of {name} is smaller", ("services", name, "size")
         if isinstance(service, Database) and service.backup and "://" in service.backup.to:
             yield "backups aren't stored with those of the site", ("services", name, "backup")
-        if isinstance(service, BlockStorage) and service.backup:
+        if isinstance(service, BlockStorage) and service.backup and service.backup.kind != "ceph":
             yield f"volumes have no backups, because the lab has no {service.backup.kind}", ("services", name, "backup")
         for setting in _with_secrets(service.settings, ("services", name, "settings")):
             yield f"{name} has no `{setting[-1]}`, because its secret belongs to the site", setting
-        if isinstance(service, Image | BlockStorage) and service.store and service.store.kind != "drbd":
+        if isinstance(service, Image | BlockStorage) and service.store and service.store.kind not in ("drbd", "ceph"):
             instead = "images are on a replicated volume" if isinstance(service, Image) else "volumes have no store"
+            instead = f"{name} uses Ceph" if cluster.ceph else instead
             yield f"{instead}, because the lab has no {service.store.kind}", ("services", name, "store")
 
 

@@ -40,7 +40,8 @@ def text(value: object, example: str) -> str:
     return value
 
 
-def _address(value: object) -> IPv4Address:
+def address(value: object) -> IPv4Address:
+    """A host's address."""
     written = text(value, "10.20.0.11")
     if re.fullmatch(r"([0-9A-Fa-f]{2}[:-]){5}[0-9A-Fa-f]{2}", written):
         raise wrong("bad-address", f"{quoted(written)} is a MAC address", "Write the IPv4 address instead.")
@@ -302,7 +303,7 @@ def word(*words: str) -> Callable[[object], str]:
     return check
 
 
-Address = Annotated[IPv4Address | None, BeforeValidator(_address)]
+Address = Annotated[IPv4Address | None, BeforeValidator(address)]
 Cidr = Annotated[IPv4Network | None, BeforeValidator(_network)]
 Duration = Annotated[timedelta | None, BeforeValidator(_duration)]
 BmcTimeout = Annotated[timedelta | None, BeforeValidator(_setting("5s", "60s"))]

@@ -14,6 +14,7 @@ from quorate.cluster.model import (
     BlockStorage,
     Bmc,
     Cluster,
+    Compute,
     ComputeNode,
     Database,
     Host,
@@ -26,6 +27,7 @@ from quorate.cluster.model import (
     Objective,
     ProviderNetwork,
     SingleThreadedApi,
+    Store,
     Use,
 )
 from quorate.cluster.schema_facility import SECTIONS
@@ -44,6 +46,7 @@ def spell(cluster: Cluster) -> dict[str, Any]:
         "networks": {name: _network(network) for name, network in cluster.networks.items()},
         "token": units.write_duration(cluster.token),
         "disk_timeout": units.write_duration(cluster.disk_timeout),
+        **({"ceph": cluster.ceph.model_dump(mode="json")} if cluster.ceph else {}),
         "services": {name: _service(body) for name, body in cluster.services.declared().items()},
         "objectives": {name: _objective(objective) for name, objective in cluster.objectives.items()},
         **({"facility": _facility(cluster.facility)} if cluster.facility != Facility() else {}),
@@ -154,7 +157,7 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
     if isinstance(service, Database) and service.arbitrator:
         spelled |= {"arbitrator": service.arbitrator}
     if isinstance(service, Image | BlockStorage) and (store := service.store):
-        spelled |= {"store": store.kind if store.kind == "drbd" else {store.kind: store.options}}
+        spelled |= {"store": _store(store)}
     if isinstance(service, Database | Messaging | Image | BlockStorage):
         spelled |= {"size": units.write_size(service.size)} if service.size else {}
     if isinstance(service, Database | Messaging | BlockStorage):
@@ -166,14 +169,20 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
         written |= {key: units.write_duration(written[key]) for key in ("every", "keep") if written[key]}
         spelled |= {"backup": {key: value for key, value in written.items() if value}}
     if isinstance(service, BlockStorage) and service.backup:
-        spelled |= {"backup": {service.backup.kind: service.backup.options}}
+        spelled |= {"backup": _store(service.backup)}
     if isinstance(service, SingleThreadedApi):
         spelled |= {"processes": service.processes}
+    if isinstance(service, Compute):
+        spelled |= {"disks": service.disks}
     if isinstance(service, NetworkService) and service.provider_networks:
         networks = {name: _provider_network(network) for name, network in service.provider_networks.items()}
         spelled |= {"provider_networks": networks, "gateways": list(service.gateways)}
     spelled |= {"settings": service.settings} if service.settings else {}
     return spelled | ({"files": service.files} if isinstance(service, Api) and service.files else {})
+
+
+def _store(store: Store) -> Any:
+    return store.kind if store.kind in ("drbd", "ceph") else {store.kind: store.options}
 
 
 def _provider_network(network: ProviderNetwork) -> dict[str, Any]:

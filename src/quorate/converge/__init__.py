@@ -15,6 +15,7 @@ obstacles     checks the hosts for such problems before anything is changed
 
 users         owners of replicated data, with the same numbers on all hosts of a volume
 packages      Debian packages, installed without starting services
+ceph_access   the keys and pools of Ceph, verified before a service gets them
 files         configuration files and secrets
 keys          key repositories of Identity
 rotation      the rotation of these keys

@@ -16,6 +16,7 @@ from typing import ClassVar
 from quorate.cluster.model import Cluster
 from quorate.converge import hypervisors, locks, obstacles, volume_stores
 from quorate.converge.apply import StepFailed, run
+from quorate.converge.ceph_access import ceph_steps
 from quorate.converge.databases import HYPERVISORS, sql_state, why_no_sql
 from quorate.converge.files import in_transfers, write
 from quorate.converge.obstacle import Obstructed
@@ -121,6 +122,7 @@ class ComputeNodes:
     def __init__(self, cluster: Cluster, design: Design, secret: Callable[[str], bytes], hosts: Hosts) -> None:
         self._cluster, self._design, self._hosts = cluster, design, hosts
         self._steps = {name: steps(host, secret) for name, host in design.compute_hosts.items()}
+        self._steps = {name: (*own, *ceph_steps(cluster, own, secret)) for name, own in self._steps.items()}
         self._requests = {
             name: obstacles.links(cluster, host) | hypervisors.REQUEST for name, host in cluster.compute_nodes.items()
         }

@@ -25,6 +25,7 @@ class Phase(enum.Enum):
     PYTHON = "Python"
     USERS = "Users"
     PACKAGES = "Packages"
+    STORES = "External stores"
     FILES = "Files"
     UNITS = "Units"
     VOLUMES = "Volumes"

@@ -8,17 +8,26 @@ In `FILE.quorate/tls-internal/`, and on the hosts under /etc/quorate/tls:
     ca.pem, ca.key  the CA, and its key, which is only on this machine
     SERVICE.pem     the certificate and key of a service, the same on all its hosts
     console.pem     those of the servers' consoles, on compute nodes (`quorate.services.console`)
+    hypervisor-NODE.pem
+                    those of a compute node, for live migrations (`quorate.services.migration`)
+    ssh-host, ssh-client
+                    the keys of Nova's SSH server and client, the same on all compute nodes
 """
 
 from datetime import datetime
 from pathlib import Path
 
+from cryptography.hazmat.primitives import serialization
+
 from quorate.cluster.model import Api, Cluster
 from quorate.credentials.authority import Authority
-from quorate.credentials.certificates import Names
+from quorate.credentials.certificates import Names, read
+from quorate.credentials.secrets import new_ssh_key, write_new
 
 PREFIX = "internal-"
 """The prefix of these certificates among the secrets of a design."""
+SSH = f"{PREFIX}ssh-"
+"""The prefix of the keys for SSH."""
 FOLDER = "tls-internal"
 """The folder, in the state folder."""
 
@@ -28,9 +37,22 @@ def authority(state: Path, cluster: Cluster, now: datetime) -> Authority:
     return Authority(state / FOLDER, certificates_of(cluster), now, "internal CA")
 
 
+def ssh_key(authority: Authority, name: str) -> bytes:
+    """A private key, or with `.pub` its public key. A missing one is created. Raises InputError, Refused."""
+    path = authority.folder / name.removeprefix(PREFIX).removesuffix(".pub")
+    if not path.exists():
+        write_new(path, new_ssh_key())
+    private = read(path, private=True)
+    if not name.endswith(".pub"):
+        return private
+    public = serialization.load_ssh_private_key(private, None).public_key()
+    return public.public_bytes(serialization.Encoding.OpenSSH, serialization.PublicFormat.OpenSSH)
+
+
 def certificates_of(cluster: Cluster) -> dict[str, Names]:
     """The certificate of each service: the database's is valid for its address, those of API servers for its name."""
     services = cluster.services
     wanted = {name: Names((), (name,)) for name, body in services.declared().items() if isinstance(body, Api)}
     wanted |= {"console": Names((), ("console",), for_clients=False)} if cluster.compute_nodes else {}
+    wanted |= {f"hypervisor-{name}": Names((cluster.internal_address(name),)) for name in cluster.compute_nodes}
     return wanted | ({"database": Names((services.database.vip.ip,))} if services.database else {})

@@ -3,12 +3,15 @@
 A secret is created once and never overwritten by `create`. It is read only where it is needed.
 """
 
+import base64
 import contextlib
 import os
 import re
 import secrets
 import stat
 import string
+import struct
+import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
@@ -42,6 +45,11 @@ def new_ssh_key() -> bytes:
     """A new private key, as ssh-keygen(1) makes it."""
     encoding, form = serialization.Encoding.PEM, serialization.PrivateFormat.OpenSSH
     return Ed25519PrivateKey.generate().private_bytes(encoding, form, serialization.NoEncryption())
+
+
+def new_ceph_key() -> bytes:
+    """A new key of cephx: its type (AES), the time of its creation, its length, and 16 random bytes."""
+    return base64.b64encode(struct.pack("<HIIH", 1, int(time.time()), 0, 16) + secrets.token_bytes(16))
 
 
 _KINDS = {
@@ -98,6 +106,13 @@ _KINDS = {
         re.compile(rb"[!-~]{1,256}"),
         "a part of an access key for S3: printable characters without spaces",
         todo="Write the id of the access key to `backup-s3-id`, and its secret to `backup-s3-secret`.",
+    ),
+    re.compile(r"ceph-[\w.-]+"): _Kind(
+        None,
+        re.compile(rb"[A-Za-z0-9+/]{38,86}={0,2}"),
+        "a key of Ceph, as `ceph auth get-key client.USER` prints it",
+        todo="Write the output of `ceph auth get-key client.USER` into this file, with mode 600. For a test on this "
+        "machine, `quorate lab up` makes keys for a Ceph of its own.",
     ),
     re.compile(r"settings-[a-z0-9-]+"): _Kind(
         None,

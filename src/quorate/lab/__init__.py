@@ -1,4 +1,4 @@
-"""Cluster nodes on this machine: User Mode Linux kernels, each with network links, disks, a power switch and a BMC.
+"""Cluster nodes on this machine: containers or User Mode Linux kernels, each with links, a power switch and a BMC.
 
 Other packages reach a lab node as they reach a real one: by SSH, and for fencing by IPMI.
 
@@ -12,6 +12,9 @@ seed                the files that differ between machines: host name, addresses
 switch              settings of Open vSwitch on the machines
 access              the operator's SSH key and configuration for the machines
 machine             one machine: power, console, condition
+system              what runs while a machine has power: a kernel or a container
+container           a container of systemd-nspawn that can lose its power or freeze
+ceph                a small Ceph cluster beside the machines
 bmc                 the BMC of one machine, as a process: an IPMI power switch and its log
 network             the network namespace with its bridges, links and dropped frames
 duplicate_address   another host that uses an address of the cluster
@@ -23,17 +26,23 @@ command             runs a program of this machine; a failure becomes a `LabErro
 from quorate.lab.lab import Lab, MachineStatus
 from quorate.lab.spec import (
     BmcSpec,
+    CephSpec,
+    CephUserSpec,
     DamageSpec,
     DropSpec,
     LabSpec,
     LinkSpec,
     MachineSpec,
+    MonitorSpec,
     NetworkSpec,
+    Nodes,
     SoftwareSpec,
 )
 
 __all__ = [
     "BmcSpec",
+    "CephSpec",
+    "CephUserSpec",
     "DamageSpec",
     "DropSpec",
     "Lab",
@@ -41,6 +50,8 @@ __all__ = [
     "LinkSpec",
     "MachineSpec",
     "MachineStatus",
+    "MonitorSpec",
     "NetworkSpec",
+    "Nodes",
     "SoftwareSpec",
 ]

@@ -134,6 +134,7 @@ def restart(lab: Lab, name: str) -> None:
     """The machine's firmware: starts the machine again each time its system has asked for a restart. Never returns."""
     while True:
         if lab.machine(name).has_restarted():
+            lab.machine(name).reset()
             time.sleep(lab.spec.firmware_seconds)
             lab.start_if_on(name)
         time.sleep(0.5)  # any process may have started the machine, so wait(2) can't be used

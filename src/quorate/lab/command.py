@@ -2,14 +2,20 @@
 
 import contextlib
 import os
+import shutil
 import signal
 import subprocess
+import threading
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor, as_completed
 from importlib import resources
 from pathlib import Path
 
 from quorate.errors import LabError
+
+_CANCELLED = threading.Event()
+"""Ctrl-C interrupts only the main thread. This passes it on to the others."""
 
 
 def run(*argv: str | Path, input: str | None = None) -> str:  # noqa: A002  as subprocess calls it
@@ -48,7 +54,7 @@ def run_long(argv: Sequence[str | Path], log: Path, todo: str) -> None:
         except FileNotFoundError:
             raise _missing(str(argv[0])) from None
         try:
-            status = process.wait()
+            status = _wait(process)
         except BaseException:
             # SIGTERM gives mmdebstrap some seconds to unmount its file systems.
             with contextlib.suppress(ProcessLookupError):
@@ -62,6 +68,33 @@ def run_long(argv: Sequence[str | Path], log: Path, todo: str) -> None:
     if status:
         tail = "\n".join(deque(log.read_text(errors="replace").splitlines(), maxlen=15))
         raise LabError(f"`{argv[0]}` failed with status {status}:\n{tail}", where="this machine", todo=todo)
+
+
+def _wait(process: subprocess.Popen[bytes]) -> int:
+    while not _CANCELLED.is_set():
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return process.wait(timeout=0.5)
+    raise KeyboardInterrupt
+
+
+def in_parallel(jobs: Sequence[Callable[[], object]]) -> None:
+    """Runs jobs in threads. Ctrl-C, or the failure of one, ends the long commands of all."""
+    try:
+        with ThreadPoolExecutor() as pool:
+            try:
+                for done in as_completed([pool.submit(job) for job in jobs]):
+                    done.result()
+            except BaseException:
+                _CANCELLED.set()
+                raise
+    finally:
+        _CANCELLED.clear()
+
+
+def require(program: str) -> None:
+    """Raises LabError if a program isn't installed."""
+    if shutil.which(program) is None:
+        raise _missing(program)
 
 
 def _missing(program: str) -> LabError:

@@ -4,15 +4,20 @@ In the cache an image is identified by a hash of everything that it is built fro
 of that changes.
 """
 
+import functools
 import hashlib
 import json
+import os
 import shutil
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from shlex import quote
 
 from quorate.lab.cache import cached, root
-from quorate.lab.command import run, run_long
+from quorate.lab.command import in_parallel, require, run, run_long
 from quorate.lab.kernel import Kernel
+from quorate.lab.spec import SoftwareSpec
+from quorate.progress import Say
 
 SUITE = "trixie"
 BASE = ("systemd-sysv", "dbus", "udev", "kmod", "iproute2", "openssh-server")
@@ -36,12 +41,21 @@ PRESET = "enable ssh.service\nenable systemd-networkd.service\ndisable *\n"
 MEDIUM = "/var/lib/quorate-lab/medium"
 """The folder of a machine from which apt installs packages without a network, as from a DVD."""
 
+POSTPONE = """#!/bin/sh
+# Skips the compilation of a package's public modules: hundreds of calls, each with three starts of Python.
+[ $# -eq 2 ] && [ "$1" = -p ] && exit 0
+exec /usr/bin/py3compile.real "$@"
+"""
+DIVERT = 'chroot "$1" dpkg-divert --quiet --divert /usr/bin/py3compile.real'
+COMPILE = "[ ! -e /usr/bin/python3 ] || python3 -m compileall -qq -j 0 /usr/lib/python3/dist-packages || true"
+"""Python also runs modules that can't be compiled, so errors don't matter."""
 
-def build(kernel: Kernel, packages: tuple[str, ...], offline: tuple[str, ...]) -> Path:
-    """The image's ext4 file, from the cache or built now.
+
+def build(kernel: Kernel | None, packages: tuple[str, ...], offline: tuple[str, ...]) -> Path:
+    """The image, from the cache or built now: an ext4 file for a kernel, or a folder for containers.
 
     Args:
-        kernel: the kernel whose modules the image needs.
+        kernel: the kernel whose modules the image needs. None: the image is for containers.
         packages: Debian packages to install.
         offline: packages to add as files.
 
@@ -50,68 +64,78 @@ def build(kernel: Kernel, packages: tuple[str, ...], offline: tuple[str, ...]) -
     """
     name = identity(kernel, packages, offline)
     folder = cached("images", name, 4096, lambda building: _build(building, kernel, packages, offline))
-    return folder / "root.ext4"
+    return folder / ("root.ext4" if kernel else "tree")
 
 
-def identity(kernel: Kernel, packages: tuple[str, ...], offline: tuple[str, ...]) -> str:
+def build_all(wanted: Mapping[str, tuple[Kernel | None, SoftwareSpec]], say: Say) -> dict[str, Path]:
+    """The images by name. The missing ones are built at the same time, as each build uses one processor."""
+    recipes = {name: (kernel, each.packages, each.offline) for name, (kernel, each) in wanted.items()}
+    if missing := {recipe for recipe in recipes.values() if not is_cached(*recipe)}:
+        say(f"building {len(missing)} of them, once: takes one to six minutes")
+        in_parallel([functools.partial(build, *recipe) for recipe in missing])
+    return {name: build(*recipe) for name, recipe in recipes.items()}
+
+
+def identity(kernel: Kernel | None, packages: tuple[str, ...], offline: tuple[str, ...]) -> str:
     """A short hash of everything that the image is built from."""
-    recipe = [
-        SUITE,
-        BASE,
-        sorted(packages),
-        sorted(offline),
-        INIT,
-        MASKED,
-        PRESET,
-        kernel.suite,
-        kernel.release,
-    ]
+    recipe = [SUITE, BASE, sorted(packages), sorted(offline), INIT, MASKED, PRESET]
+    recipe += [kernel.suite, kernel.release] if kernel else []
     return hashlib.sha256(json.dumps(recipe).encode()).hexdigest()[:16]
 
 
-def is_cached(kernel: Kernel, packages: tuple[str, ...], offline: tuple[str, ...]) -> bool:
+def is_cached(kernel: Kernel | None, packages: tuple[str, ...], offline: tuple[str, ...]) -> bool:
     """Whether the image is in the cache."""
     return (root() / "images" / identity(kernel, packages, offline)).exists()
 
 
-def _build(folder: Path, kernel: Kernel, packages: tuple[str, ...], offline: tuple[str, ...]) -> None:
+def _build(folder: Path, kernel: Kernel | None, packages: tuple[str, ...], offline: tuple[str, ...]) -> None:
     tree, overlay = folder / "tree", folder / "overlay"
     _write(overlay / "etc/quorate-lab/init", INIT, 0o755)
     _write(overlay / "etc/systemd/system-preset/00-quorate-lab.preset", PRESET)
-    hooks = [
-        f"copy-in {quote(f'{overlay}/etc/quorate-lab')} {quote(f'{overlay}/etc/systemd')} /etc",
-        f'mkdir -p "$1/usr/lib/modules" && cp -a {quote(str(kernel.modules))} "$1/usr/lib/modules/"',
-        f'chroot "$1" depmod {kernel.release}',
-        'chroot "$1" systemctl preset-all',
-        # The same for services that have only an init script.
-        'rm -f "$1"/etc/rc[2-5].d/S*',
-        f'chroot "$1" systemctl mask {MASKED}',
-        # Each machine gets its host key from its seed.
-        'rm -f "$1"/etc/ssh/ssh_host_*',
-    ]
-    if offline:
-        hooks += [
-            f'chroot "$1" apt-get install -y --no-install-recommends --download-only {" ".join(sorted(offline))}',
-            f'mkdir -p "$1{MEDIUM}" && mv "$1"/var/cache/apt/archives/*.deb "$1{MEDIUM}/"',
-            f'cd "$1{MEDIUM}" && apt-ftparchive packages . > Packages',
-            'rm -f "$1"/etc/apt/sources.list.d/*',
-            f'echo "deb [trusted=yes] file:{MEDIUM} ./" > "$1/etc/apt/sources.list"',
-        ]
+    _write(overlay / "py3compile", POSTPONE, 0o755)
+    postpone = [f"{DIVERT} --no-rename --add /usr/bin/py3compile", f"copy-in {quote(f'{overlay}/py3compile')} /usr/bin"]
     excluded = ["doc", "man", "locale", "info"]
+    require("mmdebstrap")
     run_long(
-        ["mmdebstrap", "--variant=apt", "--include=" + ",".join([*BASE, *packages])]
+        # An interrupted build is discarded, so dpkg needs no flush after each file.
+        ["env", "DPKG_FORCE=unsafe-io", "mmdebstrap", "--variant=apt", "--include=" + ",".join([*BASE, *packages])]
         + [f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in excluded]
         + ['--aptopt=APT::Install-Recommends "false"']
-        + [f"--customize-hook={hook}" for hook in hooks]
+        + [f"--essential-hook={hook}" for hook in postpone]
+        + [f"--customize-hook={hook}" for hook in _hooks(overlay, kernel, offline)]
         + [SUITE, tree],
         folder / "build.log",
         todo="check that this host reaches Debian's archive, then run the same command again",
     )
-    image = folder / "root.ext4"
-    run("truncate", "--size=4G", image)
-    run("mkfs.ext4", "-q", "-F", "-E", "lazy_itable_init=0,lazy_journal_init=0", "-d", tree, image)
-    for scaffold in (tree, overlay):
-        shutil.rmtree(scaffold)
+    shutil.rmtree(overlay)
+    if kernel:
+        image = folder / "root.ext4"
+        run("truncate", "--size=4G", image)
+        run("mkfs.ext4", "-q", "-F", "-E", "lazy_itable_init=0,lazy_journal_init=0", "-d", tree, image)
+        shutil.rmtree(tree)
+    else:
+        folder.chmod(0o700)  # the tree has programs with the setuid bit, and gets no updates
+        os.sync()
+
+
+def _hooks(overlay: Path, kernel: Kernel | None, offline: tuple[str, ...]) -> Iterator[str]:
+    """The commands after the installation. `$1` is the root folder of the image."""
+    yield f'rm "$1/usr/bin/py3compile" && {DIVERT} --rename --remove /usr/bin/py3compile'
+    yield f'chroot "$1" sh -c {quote(COMPILE)}'
+    yield f"copy-in {quote(f'{overlay}/etc/quorate-lab')} {quote(f'{overlay}/etc/systemd')} /etc"
+    if kernel:
+        yield f'mkdir -p "$1/usr/lib/modules" && cp -a {quote(str(kernel.modules))} "$1/usr/lib/modules/"'
+        yield f'chroot "$1" depmod {kernel.release}'
+    yield 'chroot "$1" systemctl preset-all'
+    yield 'rm -f "$1"/etc/rc[2-5].d/S*'  # the same for services that have only an init script
+    yield f'chroot "$1" systemctl mask {MASKED}'
+    yield 'rm -f "$1"/etc/ssh/ssh_host_*'  # each machine gets its host key from its seed
+    if offline:
+        yield f'chroot "$1" apt-get install -y --no-install-recommends --download-only {" ".join(sorted(offline))}'
+        yield f'mkdir -p "$1{MEDIUM}" && mv "$1"/var/cache/apt/archives/*.deb "$1{MEDIUM}/"'
+        yield f'cd "$1{MEDIUM}" && apt-ftparchive packages . > Packages'
+        yield 'rm -f "$1"/etc/apt/sources.list.d/*'
+        yield f'echo "deb [trusted=yes] file:{MEDIUM} ./" > "$1/etc/apt/sources.list"'
 
 
 def _write(path: Path, text: str, mode: int = 0o644) -> None:

@@ -24,13 +24,14 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from quorate.errors import LabError
-from quorate.lab import access, image, kernel
+from quorate.lab import access, ceph, container, image, kernel
 from quorate.lab.command import run
 from quorate.lab.duplicate_address import OtherHost
 from quorate.lab.machine import Condition, Machine
 from quorate.lab.network import Namespace, bridges
 from quorate.lab.process import Process
-from quorate.lab.spec import DamageSpec, DropSpec, LabSpec
+from quorate.lab.spec import DamageSpec, DropSpec, LabSpec, Nodes, SoftwareSpec
+from quorate.lab.system import Boot
 from quorate.progress import Progress, Say
 
 T = TypeVar("T")
@@ -58,10 +59,15 @@ class MachineStatus:
 class _Software:
     """What the machines run. It can't change while the lab exists, as their disks contain only changes to the image."""
 
-    linux: Path
+    linux: Path | None
+    """None for containers."""
     options: tuple[str, ...]
     images: Mapping[str, Path]
-    """By machine."""
+    """By machine, and by the folder of Ceph."""
+
+    def boot(self, name: str) -> Boot:
+        """What a machine starts from."""
+        return Boot(self.images[name], self.linux, self.options)
 
 
 class Lab:
@@ -132,27 +138,39 @@ class Lab:
                 claim(self._memory)
                 for machine in self.machines():
                     machine.prepare()
-            with progress.phase(f"Booting {len(spec.machines)} machines") as say:
+            store = spec.ceph and ceph.Ceph(spec, self.folder, self.namespace)
+            with progress.phase(f"Booting {len(spec.machines)} machines ({spec.nodes})") as say:
+                if store:
+                    store.start(software.images[ceph.FOLDER])
                 for machine in self.machines():
                     if machine.condition() is not Condition.RUNNING:
                         started.append(machine.name)
-                        machine.power_on(software.linux, software.images[machine.name], software.options)
+                        machine.power_on(software.boot(machine.name))
                     self._start_bmc(machine.name)
-                self._start_processors()
+                if spec.nodes is Nodes.KERNELS:
+                    self._start_processors()
                 self._wait_for_ssh(say)
+            if store:
+                with progress.phase("Ceph"):
+                    store.wait()
         except BaseException:
             for name in started:
                 self.machine(name).power_off()
                 self._bmc(name).kill()
             if started:
                 self._processors.kill()
+            if len(started) == len(spec.machines):
+                container.remove_all(self.namespace, self.folder)
             raise
 
     def down(self) -> None:
         """Ends all processes and removes all files of the lab, even if it is incomplete."""
         _require_root()
         self._processors.kill()
-        for file in (*self.folder.glob("*/bmc.process"), *self.folder.glob("*/process")):
+        for file in self.folder.glob("*/bmc.process"):
+            Process(file).kill()
+        container.remove_all(self.namespace, self.folder)
+        for file in self.folder.glob("*/process"):
             Process(file).kill()
         self._other_host.stop()
         if self.namespace.exists():
@@ -194,8 +212,7 @@ class Lab:
                 where=name,
                 todo="`quorate lab heal`",
             )
-        software = self._built()
-        self.machine(name).power_on(software.linux, software.images[name], software.options)
+        self.machine(name).power_on(self._built().boot(name))
 
     def power_off(self, name: str) -> None:
         """Cuts a machine's power."""
@@ -337,7 +354,7 @@ class Lab:
             (self.folder / machine.name).mkdir(exist_ok=True)
         new = self._file.with_suffix(".new")
         images = {name: str(path) for name, path in software.images.items()}
-        built = {"linux": str(software.linux), "options": software.options, "images": images}
+        built = {"linux": software.linux and str(software.linux), "options": software.options, "images": images}
         new.write_text(json.dumps({"spec": spec.model_dump(mode="json"), "built": built}, indent=2))
         new.rename(self._file)
 
@@ -345,13 +362,18 @@ class Lab:
         """The software of the existing lab. In those of earlier releases, all machines have the same image."""
         built = self._read()["built"]
         images = built.get("images") or {machine.name: built["image"] for machine in self.spec.machines}
-        return _Software(
-            Path(built["linux"]), tuple(built["options"]), {name: Path(path) for name, path in images.items()}
-        )
+        linux = built["linux"] and Path(built["linux"])
+        return _Software(linux, tuple(built["options"]), {name: Path(path) for name, path in images.items()})
 
     def _software(self, spec: LabSpec, progress: Progress) -> _Software:
         """Kernel and images: those of the existing lab, else from the cache, else built now."""
         if self.exists():
+            if self.spec.nodes is not spec.nodes:
+                raise LabError(
+                    f"the nodes of the existing lab are {self.spec.nodes}",
+                    where=str(self.folder),
+                    todo=f"remove it with `quorate lab down`, then run `quorate lab up --nodes {spec.nodes}`",
+                )
             if _fixed(self.spec) != _fixed(spec):
                 raise LabError(
                     "the existing lab has other machines, networks or packages than the cluster file",
@@ -359,7 +381,7 @@ class Lab:
                     todo="remove it with `quorate lab down`, then run `quorate lab up`",
                 )
             software = self._built()
-            missing = [path for path in (software.linux, *software.images.values()) if not path.exists()]
+            missing = [path for path in (software.linux, *software.images.values()) if path and not path.exists()]
             if not missing:
                 return software
             raise LabError(
@@ -367,17 +389,16 @@ class Lab:
                 where=str(self.folder),
                 todo="`quorate lab down`, then `quorate lab up`",
             )
-        with progress.phase("Kernel") as say:
-            found = kernel.find(say)
-            say(f"User Mode Linux {found.release} from {found.suite}")
-        images: dict[str, Path] = {}
-        with progress.phase("Image") as say:
-            for machine in spec.machines:
-                wanted = spec.software(machine.name)
-                if not image.is_cached(found, wanted.packages, wanted.offline):
-                    say("building an image, once: takes one to three minutes")
-                images[machine.name] = image.build(found, wanted.packages, wanted.offline)
-        return _Software(found.binary, found.options, images)
+        found = None
+        if spec.nodes is Nodes.KERNELS:
+            with progress.phase("Kernel") as say:
+                found = kernel.find(say)
+                say(f"User Mode Linux {found.release} from {found.suite}")
+        wanted = {each.name: (found, spec.software(each.name)) for each in spec.machines}
+        wanted |= {ceph.FOLDER: (None, SoftwareSpec(packages=ceph.PACKAGES))} if spec.ceph else {}
+        with progress.phase("Images") as say:
+            images = image.build_all(wanted, say)
+        return _Software(found.binary if found else None, found.options if found else (), images)
 
     # Processes
 

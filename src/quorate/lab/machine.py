@@ -1,33 +1,25 @@
-"""One machine of the lab: a User Mode Linux kernel with disks and links, and a power switch.
-
-The kernel is an ordinary process, and the machine has a page cache, a clock and a DRBD module of its own.
+"""One machine of the lab: a kernel or a container (`system`) with a power switch.
 
 Its state is in its folder, so that every process (a command, a BMC) can read and change it:
 
     power        position of the switch, `on` or `off`
     powerless    exists while the power supply has failed; the switch can be moved in the meantime
-    process      pid and start time of the kernel
+    process      pid and start time of its system
     console      output of kernel and systemd
 """
 
 import contextlib
 import enum
 import fcntl
-import os
-import signal
 import time
 from collections import deque
 from collections.abc import Iterator
 from pathlib import Path
 
-from quorate.lab.command import run
-from quorate.lab.network import Namespace, tap
+from quorate.lab.network import Namespace
 from quorate.lab.process import Process
-from quorate.lab.seed import links_of, mac
 from quorate.lab.spec import LabSpec
-
-_RESTARTS = ("reboot: Restarting system", "sysrq: Resetting")
-"""The last message of a kernel that asks for a restart."""
+from quorate.lab.system import Boot, system
 
 
 class Condition(enum.StrEnum):
@@ -49,8 +41,7 @@ class Machine:
 
     def __init__(self, spec: LabSpec, name: str, folder: Path, memory: Path, namespace: Namespace) -> None:
         self.spec, self.name, self.folder = spec, name, folder
-        self._memory = memory / name
-        self._namespace = namespace
+        self._system = system(spec, name, folder, memory, namespace)
         self._process = Process(folder / "process")
 
     @property
@@ -59,54 +50,51 @@ class Machine:
         return self.folder / "console"
 
     def prepare(self) -> None:
-        """Creates the data disk: one blank partition labelled `quorate-data`.
+        """Creates its disks."""
+        self._system.prepare()
 
-        With this label an operator permits Quorate to use a partition; it is the default data device.
-        """
-        data = self.folder / "data.img"
-        if not data.exists():
-            new = data.with_suffix(".new")
-            run("truncate", f"--size={self.spec.data_bytes}", new)
-            run("sfdisk", "--quiet", new, input="label: gpt\nname=quorate-data, type=linux\n")
-            new.rename(data)
-
-    def power_on(self, linux: Path, image: Path, options: tuple[str, ...]) -> None:
+    def power_on(self, boot: Boot) -> None:
         """Switches the machine on; it starts at once, unless it runs already or has no power."""
         with self._lock():
             (self.folder / "power").write_text("on")
             if self._process.pid() is None and not self.is_powerless():
-                self._start(linux, image, options)
+                self._system.start(boot)
 
     def switch_on(self) -> None:
         """Moves the switch to `on`, for a BMC, which starts the machine after the firmware's time."""
         (self.folder / "power").write_text("on")
 
     def power_off(self) -> None:
-        """Cuts the power: memory, page cache and unfinished writes are lost. Returns when the machine is off."""
+        """Cuts the power: memory and unfinished writes are lost. Returns when the machine is off."""
         with self._lock():
             (self.folder / "power").write_text("off")
-            self._process.kill()
+            self._system.kill()
 
     def erase(self) -> None:
-        """Removes the content of both disks. The machine must be off. `prepare` and the next start make new ones."""
-        for disk in ("root.cow", "data.img"):
-            (self.folder / disk).unlink(missing_ok=True)
+        """Removes the content of its disks. The machine must be off. `prepare` and the next start make new ones."""
+        self._system.erase()
+
+    def reset(self) -> None:
+        """Removes what is left of a system that has ended: a container's addresses would still answer."""
+        with self._lock():
+            if self._process.pid() is None:
+                self._system.kill()
 
     def lose_power(self) -> None:
         """The power supply fails: as `power_off`, but the switch keeps its position. Returns when it is off."""
         with self._lock():
             self._powerless.touch()
-            self._process.kill()
+            self._system.kill()
 
     def freeze(self) -> None:
         """Suspends the machine, with its power on. Does nothing if it is off."""
         with self._lock():
-            self._process.signal(signal.SIGSTOP)
+            self._system.freeze()
 
     def thaw(self) -> None:
         """Resumes the machine. Does nothing if it runs or is off."""
         with self._lock():
-            self._process.signal(signal.SIGCONT)
+            self._system.thaw()
 
     def regain_power(self) -> bool:
         """The power supply works again. Returns whether the machine must start, as with a BIOS set to "last state".
@@ -141,7 +129,7 @@ class Machine:
     def has_restarted(self) -> bool:
         """Whether its system has ended with a request for a restart, for the firmware (`bmc.restart`) to carry out."""
         ended = self._is_switched_on() and self._process.was_started() and self._process.pid() is None
-        return ended and any(word in line for line in self.tail(5) for word in _RESTARTS)
+        return ended and any(word in line for line in self.tail(5) for word in self._system.restarts)
 
     def tail(self, lines: int = 15) -> list[str]:
         """The last lines of the console."""
@@ -158,26 +146,6 @@ class Machine:
     def _is_switched_on(self) -> bool:
         power = self.folder / "power"
         return not self.is_powerless() and power.exists() and power.read_text() == "on"
-
-    def _start(self, linux: Path, image: Path, options: tuple[str, ...]) -> None:
-        self._memory.mkdir(parents=True, exist_ok=True)
-        # A higher priority than other programs of this host, whose load could make the machines look dead.
-        argv: list[str | Path] = ["nice", "--adjustment=-6"]
-        memory = self.spec.machine(self.name).memory or self.spec.memory
-        argv += self._namespace.argv(linux, "umid=uml", f"uml_dir={self._memory}", f"mem={memory}")
-        argv += [f"ubd0={self.folder / 'root.cow'},{image}", f"ubd1={self.folder / 'data.img'}"]
-        argv += [f"ubd2r={self.folder / 'seed.tar'}", "root=/dev/ubda", "rw", *options]
-        # Console 0 writes to the file `console`; the other consoles are off.
-        argv += ["con=null", "con0=null,fd:1", "ssl=null", "init=/etc/quorate-lab/init", "panic=1", "quiet"]
-        # A kernel that restarts in place would find its taps still open. The firmware (`bmc.restart`) starts a new one.
-        argv.append("noreboot")
-        for number, _link in enumerate(links_of(self.spec, self.name)):
-            argv.append(
-                f"vec{number}:transport=tap,ifname={tap(self.spec, self.name, number)},depth=128,gro=1,"
-                f"mac={mac(self.spec, self.name, number)}"
-            )
-        environment = {"TMPDIR": str(self._memory), "PATH": os.environ["PATH"], "HOME": "/"}
-        self._process.start(argv, self.console, environment)
 
     @contextlib.contextmanager
     def _lock(self) -> Iterator[None]:

@@ -1,8 +1,10 @@
-"""The lab's networks: a network namespace with a bridge for each network and a tap device for each link.
+"""The lab's networks: a network namespace with a bridge for each network and a port for each link.
+
+A port is a tap device for a kernel, or one end of a veth pair for a container.
 
 Nothing outside the namespace is changed, so removing it removes all networks.
 
-To cut a link, its tap is detached from the bridge. As with a cable pulled out of a switch, neither end gets a signal.
+To cut a link, its port is detached from the bridge. As with a cable pulled out of a switch, neither end gets a signal.
 To disconnect a BMC or the clients, their address is removed from the bridge. nftables rules on the bridges drop frames.
 """
 
@@ -10,13 +12,14 @@ import ctypes
 import json
 import os
 import shutil
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
+from typing import Any
 
 from quorate.errors import LabError
 from quorate.lab.command import run
 from quorate.lab.seed import links_of
-from quorate.lab.spec import LAB_NETWORK, DropSpec, LabSpec
+from quorate.lab.spec import LAB_NETWORK, DropSpec, LabSpec, Nodes
 
 _CLONE_NEWNET = 0x40000000  # setns(2)
 
@@ -44,7 +47,7 @@ class Namespace:
         return ["nsenter", f"--net={self.path}", *command]
 
     def up(self, spec: LabSpec) -> None:
-        """Creates the namespace, bridges and taps that are missing. Cut links stay cut."""
+        """Creates the namespace, bridges and ports that are missing. Cut links stay cut."""
         if not self.exists():
             run("ip", "netns", "add", self.name)
             self._ip("link", "set", "lo", "up")
@@ -61,10 +64,20 @@ class Namespace:
         for machine in spec.machines:
             self.set_bmc_reachable(spec, machine.name, True)
             for number, link in enumerate(links_of(spec, machine.name)):
-                name = tap(spec, machine.name, number)
-                if name not in present:
-                    self._ip("tuntap", "add", name, "mode", "tap")
-                    self._ip("link", "set", name, "master", bridges(spec)[link.network], "up")
+                if (name := tap(spec, machine.name, number)) not in present:
+                    self.add_port(name, bridges(spec)[link.network], is_pair=spec.nodes is Nodes.CONTAINERS)
+
+    def add_port(self, name: str, bridge: str, *, is_pair: bool) -> None:
+        """Adds a tap device or a veth pair to a bridge, unless it exists."""
+        if name in self._masters():
+            return
+        if is_pair:
+            self._ip("link", "add", name, "type", "veth", "peer", "name", inner_end(name))
+            for end in (name, inner_end(name)):  # Open vSwitch in user space would forward packets without a checksum
+                run(*self.argv("ethtool", "--offload", end, "tx", "off"))
+        else:
+            self._ip("tuntap", "add", name, "mode", "tap")
+        self._ip("link", "set", name, "master", bridge, "up")
 
     def connect(self, spec: LabSpec, machine: str, network: str, connected: bool) -> None:
         """Connects or cuts a machine's link to a network."""
@@ -106,7 +119,15 @@ class Namespace:
 
     def _masters(self) -> dict[str, str]:
         """By network interface in the namespace: its bridge, or an empty string."""
-        return {link["ifname"]: link.get("master", "") for link in json.loads(self._ip("-json", "link", "show"))}
+        return {link["ifname"]: link.get("master", "") for link in self.links()}
+
+    def links(self) -> list[dict[str, Any]]:
+        """The network interfaces, as ip-link(8) describes them."""
+        return list(json.loads(self._ip("-json", "link", "show")))
+
+    def batch(self, commands: Iterable[str]) -> None:
+        """Runs several commands of ip(8)."""
+        run("ip", "-netns", self.name, "-batch", "-", input="".join(f"{command}\n" for command in commands))
 
     def _ip(self, *words: str) -> str:
         return run("ip", "-netns", self.name, *words)
@@ -156,8 +177,13 @@ def bridges(spec: LabSpec) -> dict[str, str]:
 
 
 def tap(spec: LabSpec, machine: str, link: int) -> str:
-    """The name of a link's tap device."""
+    """The name of a link's port."""
     return f"m{spec.index(machine)}l{link}"
+
+
+def inner_end(port: str) -> str:
+    """The name of the other end of a veth pair, while no container has it."""
+    return f"{port}c"
 
 
 def _link_number(spec: LabSpec, machine: str, network: str) -> int:

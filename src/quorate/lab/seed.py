@@ -1,16 +1,21 @@
 """The files that differ between machines: host name, network configuration, host key and authorized keys.
 
-They form a tar file, which the machine has in place of a third disk and unpacks at every start, before systemd starts.
+They form a tar file, which is unpacked at every start, before systemd starts. A kernel has it as a third disk.
 """
 
 import io
+import resource
 import tarfile
+from collections.abc import Mapping, Sequence
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from pathlib import Path
 
 from quorate.lab import switch
 from quorate.lab.command import run
-from quorate.lab.spec import LAB_NETWORK, TUNNELS, TUNNELS_NETWORK, LabSpec, LinkSpec
+from quorate.lab.spec import LAB_NETWORK, TUNNELS, TUNNELS_NETWORK, LabSpec, LinkSpec, Nodes
+
+HAPROXY_FILES = 32768
+"""Open files that are enough for the HAProxy of a whole cloud."""
 
 
 def links_of(spec: LabSpec, name: str) -> tuple[LinkSpec, ...]:
@@ -45,20 +50,43 @@ def write(spec: LabSpec, name: str, folder: Path, public_key: str) -> str:
         tunnels = IPv4Interface((TUNNELS_NETWORK[11 + spec.index(name)], TUNNELS_NETWORK.prefixlen))
         files |= switch.files(tunnels, "tunnels")
     for number, link in enumerate(links_of(spec, name)):
-        match = f"[Match]\nMACAddress={mac(spec, name, number)}\n\n"
-        files[f"etc/systemd/network/10-{link.nic}.link"] = (f"{match}[Link]\nName={link.nic}\n", 0o644)
-        address = f"Address={link.address}\n" if link.address else ""
-        files[f"etc/systemd/network/10-{link.nic}.network"] = (
-            f"{match}[Network]\n{address}LinkLocalAddressing=no\nIPv6AcceptRA=no\n",
+        files |= network_files(link.nic, mac(spec, name, number), [link.address] if link.address else [])
+    if spec.nodes is Nodes.CONTAINERS:
+        files |= _within_limits()
+    pack(folder / "seed.tar", files)
+    return public_host_key.strip()
+
+
+def network_files(nic: str, hardware: str, addresses: Sequence[IPv4Interface]) -> dict[str, tuple[str, int]]:
+    """The name and the addresses of the interface with this hardware address."""
+    match = f"[Match]\nMACAddress={hardware}\n\n"
+    lines = "".join(f"Address={address}\n" for address in addresses)
+    return {
+        f"etc/systemd/network/10-{nic}.link": (f"{match}[Link]\nName={nic}\n", 0o644),
+        f"etc/systemd/network/10-{nic}.network": (
+            f"{match}[Network]\n{lines}LinkLocalAddressing=no\nIPv6AcceptRA=no\n",
             0o644,
-        )
-    with tarfile.open(folder / "seed.tar", "w") as tar:
+        ),
+    }
+
+
+def _within_limits() -> dict[str, tuple[str, int]]:
+    """A container can't raise this host's limit of open files. HAProxy wouldn't start with more connections."""
+    _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if files >= HAPROXY_FILES:
+        return {}
+    options = f'Environment="EXTRAOPTS=-S /run/haproxy-master.sock -n {files // 3}"'
+    return {"etc/systemd/system/haproxy.service.d/lab.conf": (f"[Service]\n{options}\n", 0o644)}
+
+
+def pack(archive: Path, files: Mapping[str, tuple[str, int]]) -> None:
+    """Writes a seed. `files` has the content and mode by path."""
+    archive.touch(mode=0o600)
+    with tarfile.open(archive, "w") as tar:
         for path, (text, mode) in files.items():
             entry = tarfile.TarInfo(path)
             entry.size, entry.mode = len(text.encode()), mode
             tar.addfile(entry, io.BytesIO(text.encode()))
-    (folder / "seed.tar").chmod(0o600)
-    return public_host_key.strip()
 
 
 def _link(network: str, nic: str, address: IPv4Address, cidr: IPv4Network) -> LinkSpec:

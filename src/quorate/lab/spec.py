@@ -1,5 +1,6 @@
 """The description of a lab and of its failures, as plain data. It needs no cluster file and knows nothing of one."""
 
+import enum
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from pathlib import Path
 
@@ -11,6 +12,15 @@ TUNNELS, TUNNELS_NETWORK = "lab_tunnels", IPv4Network("198.18.1.0/24")
 """The network of the tunnels between machines with Open vSwitch."""
 BMC_SECONDS = 0.15
 """The usual time that a BMC takes for an answer. Each call of ipmitool needs five answers."""
+
+
+class Nodes(enum.StrEnum):
+    """The kind of a lab's machines."""
+
+    CONTAINERS = "containers"
+    """They are fast, and share this host's kernel: its page cache, clock and modules."""
+    KERNELS = "kernels"
+    """Each has a User Mode Linux kernel, with disks and DRBD."""
 
 
 class _Spec(BaseModel):
@@ -62,6 +72,30 @@ class NetworkSpec(_Spec):
     client: IPv4Interface
 
 
+class MonitorSpec(_Spec):
+    """A monitor of Ceph."""
+
+    network: str
+    address: IPv4Interface
+
+
+class CephUserSpec(_Spec):
+    """A client of Ceph. Its key is in a file."""
+
+    name: str
+    key_file: Path
+    capabilities: dict[str, str]
+    """By kind of daemon."""
+
+
+class CephSpec(_Spec):
+    """A Ceph cluster beside the machines."""
+
+    monitors: tuple[MonitorSpec, ...]
+    pools: tuple[str, ...]
+    users: tuple[CephUserSpec, ...]
+
+
 class LabSpec(_Spec):
     """A whole lab."""
 
@@ -80,6 +114,8 @@ class LabSpec(_Spec):
     time a fenced node would boot during the takeover, and take processor time from it, as on no real site."""
     bmc_seconds: float = BMC_SECONDS
     """Seconds that a BMC takes for an answer."""
+    nodes: Nodes = Nodes.KERNELS
+    ceph: CephSpec | None = None
 
     @property
     def all_networks(self) -> tuple[NetworkSpec, ...]:

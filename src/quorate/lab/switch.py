@@ -24,6 +24,8 @@ def files(address: IPv4Interface, nic: str) -> dict[str, tuple[str, int]]:
             "other_config:userspace-tso-enable=true\n",
             0o644,
         ),
+        # Open vSwitch changes the flags of a server's interface while libvirt brings it up, and may leave it down.
+        "etc/systemd/network/10-servers.network": (SERVERS, 0o644),
         PROGRAM: (PROGRAM_TEXT.format(bridge=BRIDGE, nic=nic, address=address.ip), 0o755),
         f"etc/systemd/network/10-{BRIDGE}.network": (
             f"[Match]\nName={BRIDGE}\n\n[Network]\nAddress={address}\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n",
@@ -32,6 +34,19 @@ def files(address: IPv4Interface, nic: str) -> dict[str, tuple[str, int]]:
     }
 
 
+SERVERS = """\
+[Match]
+Name=tap*
+Kind=tun
+
+[Link]
+ActivationPolicy=always-up
+RequiredForOnline=no
+
+[Network]
+LinkLocalAddressing=no
+IPv6AcceptRA=no
+"""
 PROGRAM_TEXT = """\
 #!/bin/sh
 # The settings of Open vSwitch for a kernel without conntrack zones.

@@ -35,6 +35,8 @@ hold_requests.lua
                 lets requests wait in HAProxy while their only server moves
 compute_api     Nova's APIs, loaded once for all their processes
 compute_workers Nova's conductor and scheduler, loaded once for both
+neutron_retries lets Nova repeat requests that Neutron answers with 503
+guest_resolvers keeps Neutron from giving servers a loopback address as their resolver
 lost_builds     gives servers whose creation was interrupted the state ERROR
 compute_node    nova-compute, which waits until Placement and Identity have a server
 hang_timer      ends a conductor, scheduler or engine that hangs
@@ -64,6 +66,7 @@ inspect         reads the state of a node, for `quorate apply`, `plan` and `stat
 inspect_disks, inspect_files, inspect_sql
                 its parts; it imports them
 galera_servers  the state of Galera's servers, and the one with the clients; other programs import it
+ceph_access     tests keys and pools of Ceph
 logins          tests accounts at the services of a node
 owner           verified connections to the services of a node; the programs before and after import it
 catalogue       registers services, endpoints and accounts in Identity

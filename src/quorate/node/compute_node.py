@@ -3,6 +3,9 @@
 
 It logs in to Placement when it starts, and ends if that fails. While the controllers start, systemd would start it
 again and again, and each start takes several seconds of processor time. So here only the login is repeated.
+
+It also gets libvirt's events, such as the end of a killed QEMU. Only connections that are made after the event loop
+deliver them, and Nova 2025.1 makes one before it, to check the host's identity.
 """
 
 import sys
@@ -13,6 +16,7 @@ from typing import Any
 command = import_module("nova.cmd.compute")
 """Also prepares Python's standard library for eventlet, which must happen before others are loaded."""
 report: Any = import_module("nova.scheduler.client.report")
+host: Any = import_module("nova.virt.libvirt.host").Host
 log = import_module("oslo_log.log").getLogger("nova-compute")
 login = import_module("keystoneauth1.exceptions")
 sdk = import_module("openstack.exceptions")
@@ -21,6 +25,7 @@ INTERVAL = 5
 """Seconds between two logins."""
 
 log_in = report.SchedulerReportClient
+connect = host.get_connection
 
 
 def placement() -> Any:
@@ -37,5 +42,13 @@ def placement() -> Any:
             return client
 
 
+def connection(self: Any) -> Any:
+    """The connection to libvirt, after the start of the event loop."""
+    self.initialize()
+    return connect(self)
+
+
 report.SchedulerReportClient = placement
+host.get_connection = connection
+import_module("neutron_retries").install()
 sys.exit(command.main())

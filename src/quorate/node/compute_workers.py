@@ -45,6 +45,7 @@ objects.register_all()
 objects.Service.enable_min_version_cache()
 import_module("hang_timer").install()  # in the same folder
 import_module("lost_builds").install()
+import_module("neutron_retries").install()
 gc.freeze()  # otherwise the first garbage collection in a process would copy the program (`shared_memory`)
 # By default it looks after its processes a hundred times a second.
 launcher = launchers.ProcessLauncher(conf, wait_interval=1.0, restart_method="mutate")

@@ -35,5 +35,6 @@ def connect() -> None:
 
 uwsgi: Any = import_module("uwsgi")
 share = uwsgi.post_fork_hook  # `quorate.node.shared_memory`
+import_module("guest_resolvers").install()
 application = server.boot_server(load)
 uwsgi.post_fork_hook = connect

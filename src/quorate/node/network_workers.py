@@ -24,4 +24,5 @@ def work() -> None:
     service.start_plugins_workers().wait()
 
 
+import_module("guest_resolvers").install()
 programs.server.boot_server(work)

@@ -14,6 +14,7 @@ placement              Placement
 compute                Nova's control plane
 hypervisor             the programs of compute nodes
 console                consoles of servers: Nova's proxy, and TLS for QEMU's VNC
+migration              moves of servers between compute nodes
 network                Neutron's server
 chassis                Open vSwitch and OVN's controller, for compute nodes and gateways
 block_storage          Cinder, and the store of its volumes
@@ -42,6 +43,7 @@ own_files              the site's own files for OpenStack services
 backup_schedule        the timers for backups of the database and the images
 backup_target          options of the program that stores backups on other machines
 replicated_filesystem  a file system on DRBD, mounted on the primary
+ceph                   clients of a site's Ceph
 external_stores        what images and volumes on external stores have in common
 volume_placement       where the replicated volume of an OpenStack service becomes active
 floating_address       an IP address that moves with a service

@@ -15,7 +15,7 @@ one: a volume group with the name `GROUP`. It is used only if an operator create
 from dataclasses import replace
 
 from quorate.cluster.model import BlockStorage, Cluster, Store, is_replicated
-from quorate.services import external_stores, iscsi_targets, openstack, volume_backups
+from quorate.services import ceph, external_stores, iscsi_targets, openstack, volume_backups
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import Endpoint, Part, join
@@ -30,7 +30,8 @@ GROUP = "cinder-volumes"
 VOLUME_SERVICE = f"{NAME}-volume"
 """The resource of cinder-volume."""
 
-DRIVERS = {"nfs": "cinder.volume.drivers.nfs.NfsDriver", "rbd": "cinder.volume.drivers.rbd.RBDDriver"}
+RBD = "cinder.volume.drivers.rbd.RBDDriver"
+DRIVERS = {"nfs": "cinder.volume.drivers.nfs.NfsDriver", "ceph": RBD, "rbd": RBD}
 """By kind of store. Others are the path of a driver."""
 
 
@@ -49,20 +50,23 @@ def blueprint(block_storage: BlockStorage, cluster: Cluster) -> Part:
         )
     elif block_storage.store and block_storage.store.kind == "nfs":
         storage = Part(units=dict.fromkeys(block_storage.on, external_stores.PORT_MAPPER))
-    backups = volume_backups.clients(block_storage.backup, block_storage.on) if block_storage.backup else Part()
+    backups = (
+        volume_backups.clients(block_storage.backup, block_storage.on, cluster) if block_storage.backup else Part()
+    )
     return join([storage, backups, openstack.blueprint(service, block_storage.on, cluster)])
 
 
 def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
     migrate, revisions = ("cinder-manage", "db", "sync"), f"{PACKAGES}/db/migrations/versions"
     url = f"{openstack.public_url(PORT, cluster)}/v3"
-    store = block_storage.store
+    store, in_ceph = block_storage.store, "volumes" in cluster.ceph_uses
     return Service(
         name=NAME,
         project="cinder",
         config=CONFIG,
         settings=settings(block_storage, cluster),
         packages=external_stores.CLIENTS.get(store.kind, ()) if store else (),
+        files=ceph.files("volumes", "cinder", ("cinder-volume.service",), cluster) if in_ceph else (),
         programs=(
             Program(
                 "api",
@@ -96,7 +100,7 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
 
 def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
     """The sections of cinder.conf."""
-    backend = _backend(block_storage)
+    backend = _backend(block_storage, cluster)
     (name,) = backend
     return {
         "DEFAULT": {
@@ -109,7 +113,9 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
             "enabled_backends": Default(name),
             # Seconds between two measurements of the free space. With LVM, each starts Python four times.
             "backend_stats_polling_interval": Default("300"),
-            **(volume_backups.settings(block_storage.backup) if block_storage.backup else {}),
+            # After a failover it would otherwise finish all interrupted deletions before it takes a request.
+            "volume_service_inithost_offload": Default("true"),
+            **(volume_backups.settings(block_storage.backup, cluster) if block_storage.backup else {}),
         },
         **backend,
         # Locks between the processes of one host. The only volume service needs no others. Two APIs could only miss
@@ -125,7 +131,7 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
     }
 
 
-def _backend(block_storage: BlockStorage) -> Settings:
+def _backend(block_storage: BlockStorage, cluster: Cluster) -> Settings:
     """The section of the back end."""
     if block_storage.store is None:
         return {
@@ -140,13 +146,13 @@ def _backend(block_storage: BlockStorage) -> Settings:
         # Cinder would make a thin pool. After a crash LVM must check and repair it before any volume can be used.
         own = {"lvm_type": Default("default"), **iscsi_targets.settings(block_storage)}
     else:
-        own = _driver(block_storage.store)
+        own = _driver(block_storage.store, cluster)
     return {"main": {"volume_backend_name": Default("main"), **own}}
 
 
-def _driver(store: Store) -> dict[str, str]:
+def _driver(store: Store, cluster: Cluster) -> dict[str, str]:
     """The driver of an external store, with its options."""
-    own = external_stores.driver_options(store)
+    own = ceph.of_volumes(cluster) if "volumes" in cluster.ceph_uses else external_stores.driver_options(store)
     if store.kind == "nfs":
         host, _, path = external_stores.export(store).partition(":/")
         mount = external_stores.mount_options(store)

@@ -8,11 +8,12 @@ scheduled, cell 1 all others. The URLs are templates, which Nova fills in from i
 from dataclasses import replace
 
 from quorate import node
-from quorate.cluster.model import Cluster, SingleThreadedApi
-from quorate.services import console, openstack, rabbitmq
+from quorate.cluster.model import Cluster, Compute
+from quorate.services import console, database_plugin, openstack, rabbitmq
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import Cell, Endpoint, File, Part, Secret, join
+from quorate.services.slow_nodes import request_limit
 
 NAME = "compute"
 PORT, METADATA_PORT = 8774, 8775
@@ -22,11 +23,14 @@ WORKERS = "/usr/lib/quorate/compute_workers.py"
 LOST_BUILDS = "/usr/lib/quorate/lost_builds.py"
 PACKAGES = "/usr/lib/python3/dist-packages/nova"
 
+LONG_CALL = 300
+"""Seconds for which the API waits for a compute node that is busy, but alive."""
+
 NO_BROKERS = "none:///"
 """The broker URL that `map_cell0` sets for cell 0, which has no brokers."""
 
 
-def blueprint(compute: SingleThreadedApi, cluster: Cluster) -> Part:
+def blueprint(compute: Compute, cluster: Cluster) -> Part:
     """Nova's API, metadata API, conductor, scheduler and console proxy on the nodes of `on`."""
     first, second = cells(cluster)
     # Without `--local_cell`, `db sync` migrates cell 0, which it finds in the list of cells.
@@ -36,7 +40,13 @@ def blueprint(compute: SingleThreadedApi, cluster: Cluster) -> Part:
     cell1 = openstack.schema(NAME, "nova", compute.on, (*sync, "--local_cell"), "nova", main)
     # Both list their versions at `/` without a login.
     apis = (
-        replace(_api("api", "nova-api.service", "osapi_compute", PORT), processes=compute.processes),
+        replace(
+            api := _api("api", "nova-api.service", "osapi_compute", PORT),
+            processes=compute.processes,
+            # Nova must give up before uWSGI kills it. Only then does it undo what it has begun, such as an attachment.
+            patience=LONG_CALL + request_limit(cluster),
+            environment=(*api.environment, f"OS_DEFAULT__LONG_RPC_TIMEOUT={LONG_CALL}"),
+        ),
         replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT), is_public=False),
     )
     workers = Program(
@@ -60,6 +70,7 @@ def blueprint(compute: SingleThreadedApi, cluster: Cluster) -> Part:
             File(ENTRY, (node.source("compute_api"),), restarts=tuple(api.unit for api in apis)),
             File(WORKERS, (node.source("compute_workers"),), mode=0o755, restarts=(workers.unit, apis[0].unit)),
             File(LOST_BUILDS, (node.source("lost_builds"),), restarts=(workers.unit, apis[0].unit)),
+            neutron_retries((workers.unit, *(api.unit for api in apis))),
         ),
         databases=("api_database", "database"),
         messaging=True,
@@ -72,6 +83,11 @@ def blueprint(compute: SingleThreadedApi, cluster: Cluster) -> Part:
         accounts=(openstack.account(NAME, "nova", is_admin=True),),
     )
     return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
+
+
+def neutron_retries(restarts: tuple[str, ...]) -> File:
+    """A module that all of Nova's programs import."""
+    return File(f"{database_plugin.FOLDER}/neutron_retries.py", (node.source("neutron_retries"),), restarts=restarts)
 
 
 def _api(name: str, unit: str, module: str, port: int) -> Program:

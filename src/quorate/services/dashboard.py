@@ -38,7 +38,7 @@ FIXED = {
     "SESSION_ENGINE|DATABASES|SECRET_KEY": "All nodes must read the same sessions.",
 }
 """Settings that a site can't change, as patterns, with the reason."""
-TUNABLE = ("ALLOWED_HOSTS", "LOGGING")
+TUNABLE = ("ALLOWED_HOSTS", "FILE_UPLOAD_TEMP_DIR", "LOGGING")
 """What Quorate sets, and a site may change."""
 
 
@@ -70,6 +70,7 @@ def blueprint(dashboard: Api, cluster: Cluster) -> Part:
             f"cron2 = hour=3,minute=33,unique=1 {MANAGE} clearsessions",
         ),
         front_port=FRONT_PORT,
+        patience=6 * 3600,  # images are uploaded through it
     )
     text = settings(cluster)
     own, problems = _own(dashboard.settings, "".join(piece for piece in text if isinstance(piece, str)))
@@ -141,6 +142,8 @@ CSRF_COOKIE_SECURE = True
 SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
 # Only the front reaches it, under whatever name clients have for that.
 ALLOWED_HOSTS = ["*"]
+# For images. /tmp is in memory.
+FILE_UPLOAD_TEMP_DIR = "/var/tmp"
 OPENSTACK_KEYSTONE_URL = "{openstack.public_url(5000, cluster)}/v3"
 OPENSTACK_SSL_CACERT = "{CA}"
 OPENSTACK_API_VERSIONS = {{"identity": 3}}

@@ -1,9 +1,10 @@
 """External stores of images and volumes: what their hosts need, and which options belong to Quorate."""
 
 from quorate.cluster.model import Store
+from quorate.services import ceph
 from quorate.services.parts import Unit
 
-CLIENTS = {"nfs": ("nfs-common",), "rbd": ("python3-rbd", "ceph-common"), "s3": ("python3-boto3",)}
+CLIENTS = {"nfs": ("nfs-common",), "ceph": ceph.PACKAGES, "rbd": ceph.PACKAGES, "s3": ("python3-boto3",)}
 """By kind of store: its client's packages."""
 PORT_MAPPER = (Unit("rpcbind.socket", enabled=False), Unit("rpcbind.service", enabled=False))
 """Units that the NFS client's package brings for NFS 3."""

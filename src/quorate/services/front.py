@@ -198,7 +198,7 @@ RESERVED_CONNECTIONS = 100
 def _general(most: int) -> str:
     return f"""\
 global
-    log /dev/log local0 notice
+    log /dev/log local0 info
     chroot /var/lib/haproxy
     user haproxy
     group haproxy
@@ -227,9 +227,9 @@ def _defaults(cluster: Cluster) -> str:
 defaults
     mode http
     log global
+    # A line for each request, with its status and its server. uWSGI writes none.
     option httplog
-    # Of every request the service itself writes a line; here stand those that failed.
-    option dontlog-normal
+    option dontlognull
     option log-health-checks
 
     # Includes the beginning of TLS, for which a busy server needs a moment. A lost packet is repeated after 1 s.
@@ -263,6 +263,7 @@ def _statistics(host: str, cluster: Cluster) -> str:
     # Without `stats admin` the page is read-only. It has no password, so only users of this host get it.
     return f"""
 frontend statistics
+    option dontlog-normal
     bind 127.0.0.1:{STATISTICS_PORT}
     bind {cluster.internal_address(host)}:{STATISTICS_PORT}
     http-request return status 200 content-type text/plain string "ok\\n" if {{ path {HEALTH} }}

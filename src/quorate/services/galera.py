@@ -285,6 +285,8 @@ peers database
 defaults database
     mode tcp
     log global
+    option tcplog
+    option dontlog-normal
     option log-health-checks
     option httpchk GET /
     http-check disable-on-404

@@ -6,15 +6,20 @@ connects them to their networks (`chassis`). Neutron's agent passes their reques
 A compute node isn't a member of the cluster. So systemd runs its programs, and starts each again when it ends.
 """
 
+from collections.abc import Iterator
+
 from quorate import node
 from quorate.cluster.model import Cluster
 from quorate.services import (
+    ceph,
     chassis,
     compute,
     console,
     database_plugin,
+    external_stores,
     initiator,
     messaging,
+    migration,
     network,
     openstack,
     ovn,
@@ -29,7 +34,7 @@ PACKAGES = (
     "nova-compute",  # with libvirt and QEMU
     "neutron-ovn-metadata-agent",
     "haproxy",  # the agent starts one for each network
-    initiator.PACKAGE,
+    *migration.PACKAGES,
 )
 LIBVIRT = "libvirtd.service"
 COMPUTE = "nova-compute.service"
@@ -37,12 +42,12 @@ PROGRAM = "/usr/lib/quorate/compute_node.py"
 """nova-compute, which waits for the controllers."""
 METADATA = "neutron-ovn-metadata-agent.service"
 UNITS = (
+    *migration.UNITS,
     Unit(LIBVIRT, enabled=True, watched=True),
     Unit(COMPUTE, enabled=True, watched=True),
     Unit(METADATA, enabled=True, watched=True),
-    *initiator.UNITS,
 )
-OWN_UNITS = (COMPUTE, METADATA, CONTROLLER, "ovn-controller.service", chassis.SETTINGS)
+OWN_UNITS = (COMPUTE, METADATA, CONTROLLER, "ovn-controller.service", chassis.SETTINGS, migration.SSH)
 """The units that have no other use than the cluster's servers."""
 METADATA_CONFIG = "/etc/neutron/neutron_ovn_metadata_agent.ini"
 SHARED = ("service_user", "placement", "glance", "cinder", "oslo_concurrency", "oslo_messaging_notifications")
@@ -58,7 +63,29 @@ def blueprint(cluster: Cluster) -> Part:
         files={host: _files(host, cluster) for host in hosts},
         units=dict.fromkeys(hosts, UNITS),
     )
-    return join([chassis.blueprint(hosts, cluster), programs])
+    return join([chassis.blueprint(hosts, cluster), programs, *_clients(hosts, cluster)])
+
+
+def _clients(hosts: tuple[str, ...], cluster: Cluster) -> Iterator[Part]:
+    """The clients of the stores with volumes and with the disks of servers."""
+    volumes = cluster.services.block_storage
+    kind = volumes.store.kind if volumes and volumes.store else ""
+    if initiator.is_needed(cluster):
+        yield Part(
+            packages=dict.fromkeys(hosts, (initiator.PACKAGE,)),
+            files={host: initiator.files(host, cluster) for host in hosts},
+            units=dict.fromkeys(hosts, initiator.UNITS),
+        )
+    if kind == "nfs":
+        units = dict.fromkeys(hosts, external_stores.PORT_MAPPER)
+        yield Part(packages=dict.fromkeys(hosts, external_stores.CLIENTS[kind]), units=units)
+    has_disks = "servers" in cluster.ceph_uses
+    if has_disks or kind in ("ceph", "rbd"):
+        disks = ceph.files("servers", "nova", (COMPUTE,), cluster) if has_disks else ()
+        yield Part(
+            packages=dict.fromkeys(hosts, (*ceph.PACKAGES, ceph.QEMU_PACKAGE)),
+            files=dict.fromkeys(hosts, (*disks, *ceph.libvirt_files(LIBVIRT, cluster))),
+        )
 
 
 def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
@@ -67,8 +94,9 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         File(ovn.CERTIFICATE, (Secret(ovn.SECRET),), mode=0o600),
         *console.qemu_files(LIBVIRT),
         *_nova(host, cluster),
-        *initiator.files(host, cluster),
+        *migration.files(host, LIBVIRT, cluster),
         messaging.FAILOVER,
+        compute.neutron_retries((COMPUTE,)),
         File(PROGRAM, (node.source("compute_node"),), mode=0o755, restarts=(COMPUTE,)),
         File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),
@@ -98,6 +126,8 @@ def settings(host: str, cluster: Cluster) -> Settings:
         },
         # The same account, without the secret of the metadata agents.
         "neutron": shared["placement"],
+        "libvirt": migration.settings(host, cluster)
+        | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
         "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},
     }

@@ -8,7 +8,7 @@ the volume moves to the other one.
 Glance reports an image as stored after writing it, without a flush (glance_store's file system driver has no fsync). So
 the volume is mounted with `sync`: each write is on both disks before it returns.
 
-With the stores `nfs`, `rbd`, `s3` and `swift` the images are elsewhere, and Glance is active on every node. The store's
+With the other stores the images are elsewhere, and Glance is active on every node. Except for `ceph`, the store's
 options are Glance's own. Only NFS has two of ours, `export` (SERVER:/PATH) and `mount_options`.
 
 Pacemaker mounts an NFS export on every node, with NFS 4. NFS 3 would need the port mapper, which listens on all
@@ -22,12 +22,13 @@ from dataclasses import replace
 
 from quorate import node
 from quorate.cluster.model import Cluster, Image, Use
-from quorate.services import database, external_stores, front, openstack
+from quorate.services import ceph, database, external_stores, front, openstack
 from quorate.services.backup_schedule import image_schedule
 from quorate.services.before_stop import before_stop
 from quorate.services.only_on import only_on
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.oslo import Own
+from quorate.services.own_settings import Default
 from quorate.services.parts import (
     Clone,
     Endpoint,
@@ -93,7 +94,7 @@ OWN = Own(
 """The rules for a site's own settings. They have a file of their own: a change of glance-api.conf, which has passwords,
 restarts the active Glance at once."""
 
-TYPES = {"drbd": "file", "nfs": "file", "rbd": "rbd", "s3": "s3", "swift": "swift"}
+TYPES = {"drbd": "file", "nfs": "file", "ceph": "rbd", "rbd": "rbd", "s3": "s3", "swift": "swift"}
 """By kind of store: its name in glance_store."""
 
 
@@ -204,6 +205,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
         files=(
             File(PASTE, (PIPELINE,), restarts=(api.unit,)),
             File(ENTRY, (node.source("image_api"),), restarts=(api.unit,)),
+            *(ceph.files("images", "glance", (api.unit,), cluster) if "images" in cluster.ceph_uses else ()),
         ),
         schemas=(openstack.schema(NAME, "glance", image.on, ("glance-manage", "db_sync"), "glance", revisions),),
         endpoints=(Endpoint("image", "glance", "Image", openstack.public_url(PORT, cluster)),),
@@ -215,6 +217,8 @@ def settings(image: Image, cluster: Cluster) -> Settings:
     """The sections of glance-api.conf."""
     on_mount = TYPES[image.store.kind] == "file"
     where = {"filesystem_store_datadir": f"{MOUNT}/images", "filesystem_store_chunk_size": "1048576"}
+    in_ceph = "images" in cluster.ceph_uses
+    own = ceph.of_glance(cluster) if in_ceph else external_stores.driver_options(image.store)
     staged = f"{MOUNT}/staging" if on_mount else "/var/lib/glance/staging"
     return {
         "DEFAULT": {
@@ -222,9 +226,11 @@ def settings(image: Image, cluster: Cluster) -> Settings:
             "enabled_backends": f"main:{TYPES[image.store.kind]}",
             # The second half of an import needs the first half's file, so the staging folder must be shared.
             "enabled_import_methods": "[glance-direct,web-download]" if on_mount else "[]",
+            # Nova and Cinder clone from there. Users can read it, too, but have no key, and can't change it.
+            **({"show_image_direct_url": Default("true")} if in_ceph else {}),
         },
         "glance_store": {"default_backend": "main"},
-        "main": {**(where if on_mount else {}), **external_stores.driver_options(image.store)},
+        "main": {**(where if on_mount else {}), **own},
         "os_glance_staging_store": {"filesystem_store_datadir": staged},
         "os_glance_tasks_store": {
             "filesystem_store_datadir": f"{MOUNT}/tasks" if on_mount else "/var/lib/glance/tasks"

@@ -64,6 +64,15 @@ ACTION=="add|change", SUBSYSTEM=="block", ENV{{DEVTYPE}}=="disk", ATTRS{{vendor}
 """
 
 
+def is_needed(cluster: Cluster) -> bool:
+    """Whether volumes may use iSCSI. That is unknown for a site's own back ends and drivers."""
+    volumes = cluster.services.block_storage
+    if volumes is None:
+        return False
+    has_more = "enabled_backends" in volumes.settings.get("cinder.conf", {}).get("DEFAULT", {}) or volumes.files
+    return bool(has_more) or volumes.store is None or volumes.store.kind not in ("ceph", "rbd", "nfs")
+
+
 def files(host: str, cluster: Cluster) -> tuple[File, ...]:
     """Its files on a host. The name is the host's own, because a target accepts two hosts of one name as the same."""
     number = hashlib.sha256(f"{host}.{cluster.name}".encode()).hexdigest()[:12]

@@ -15,6 +15,8 @@ from quorate.services.parts import File, Listener, Part, Reach, Unit
 UNIT = "memcached.service"
 PORT = 11211
 MEBIBYTES = 64
+CONNECTIONS = 8192
+"""Each thread of each API process on each node may keep one open."""
 CLIENTS = ("cinder", "glance", "heat", "keystone", "neutron", "nova", "placement")
 """The system users of the services that use it."""
 
@@ -54,7 +56,8 @@ StartLimitIntervalSec=0
 [Service]
 ExecStart=
 ExecStart=/usr/bin/memcached -u memcache -P /run/memcached/memcached.pid \\
-    -l 127.0.0.1,{cluster.internal_address(host)} -p {PORT} -U 0 -m {MEBIBYTES} -c 1024 -t 2
+    -l 127.0.0.1,{cluster.internal_address(host)} -p {PORT} -U 0 -m {MEBIBYTES} -c {CONNECTIONS} -t 2
 Restart=always
 RestartSec=1
+LimitNOFILE={2 * CONNECTIONS}
 """

@@ -8,7 +8,7 @@ from collections.abc import Collection
 
 from quorate import node
 from quorate.cluster.model import Cluster, NetworkService, ProviderNetwork
-from quorate.services import chassis, openstack, ovn
+from quorate.services import chassis, database_plugin, openstack, ovn
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import Endpoint, File, Part, join
@@ -18,6 +18,8 @@ PORT = 9696
 CONFIG = "/etc/neutron/neutron.conf"
 ENTRY = "/usr/lib/quorate/network_api.py"
 WORKERS = "/usr/lib/quorate/network_workers.py"
+RESOLVERS = f"{database_plugin.FOLDER}/guest_resolvers.py"
+USUAL_MTU = 1500
 PACKAGES = "/usr/lib/python3/dist-packages/neutron"
 
 
@@ -54,6 +56,7 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         files=(
             File(ENTRY, (node.source("network_api"),), restarts=(api.unit,)),
             File(WORKERS, (node.source("network_workers"),), mode=0o755, restarts=(workers.unit, api.unit)),
+            File(RESOLVERS, (node.source("guest_resolvers"),), restarts=(workers.unit, api.unit)),
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "neutron", network.on, migrate, "neutron", revisions),),
@@ -68,7 +71,10 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
     """The sections of neutron.conf, including those of the plugin."""
     north, south = (ovn.connection(database, network, cluster) for database in ovn.DATABASES)
     provider = network.provider_networks.values()
-    mtus = ",".join(f"{each.name}:{each.mtu}" for each in provider if each.mtu)
+    # No network gets more than `global_physnet_mtu`. With a larger one, the others need limits of their own.
+    largest = max((each.mtu or USUAL_MTU for each in provider), default=USUAL_MTU)
+    has_jumbo = largest > USUAL_MTU
+    mtus = ",".join(f"{each.name}:{each.mtu or USUAL_MTU}" for each in provider if each.mtu or has_jumbo)
     tls = {"private_key": ovn.CERTIFICATE, "certificate": ovn.CERTIFICATE, "ca_cert": ovn.CA}
     return {
         "DEFAULT": {
@@ -78,6 +84,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "service_plugins": Default("ovn-router"),
             # Neutron logs an error every few seconds if more processes have registered for OVN's events.
             "api_workers": str(network.processes),
+            **({"global_physnet_mtu": Default(str(largest))} if has_jumbo else {}),
         },
         "ml2": {
             "type_drivers": Default("local,flat,vlan,geneve"),
@@ -85,6 +92,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "mechanism_drivers": Default("ovn"),
             "extension_drivers": Default("port_security"),
             **({"physical_network_mtus": Default(mtus)} if mtus else {}),
+            **({"path_mtu": Default(str(USUAL_MTU))} if has_jumbo else {}),  # of the tunnels
         },
         **(_physical(provider) if provider else {}),
         # OVN's own headers need 38 bytes.
@@ -96,7 +104,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "ovn_metadata_enabled": "true",
             # Milliseconds, and seconds. After the loss of a server, clients would use it for another two minutes, and
             # wait up to three until they try the next one.
-            "ovsdb_probe_interval": "5000",
+            "ovsdb_probe_interval": Default("5000"),
             "ovsdb_retry_max_interval": "5",
         },
         "database": openstack.sql(NAME, "neutron", cluster),

@@ -6,8 +6,8 @@ marks interrupted backups as failed, and releases their volumes. A second instan
 It attaches a volume as a compute node does, with the store `drbd` over iSCSI.
 """
 
-from quorate.cluster.model import Store
-from quorate.services import external_stores, initiator
+from quorate.cluster.model import Cluster, Store
+from quorate.services import ceph, external_stores, initiator
 from quorate.services.own_settings import Default
 from quorate.services.parts import Part
 from quorate.services.programs import Program
@@ -22,6 +22,7 @@ PROGRAM = Program(
 )
 DRIVERS = {
     "nfs": ("nfs.NFSBackupDriver", "backup_file_size"),
+    "ceph": ("ceph.CephBackupDriver", "backup_ceph_chunk_size"),
     "rbd": ("ceph.CephBackupDriver", "backup_ceph_chunk_size"),
     "s3": ("s3.S3BackupDriver", "backup_s3_object_size"),
     "swift": ("swift.SwiftBackupDriver", "backup_swift_object_size"),
@@ -30,18 +31,21 @@ DRIVERS = {
 PART_BYTES = 16 << 20
 
 
-def clients(store: Store, on: tuple[str, ...]) -> Part:
+def clients(store: Store, on: tuple[str, ...], cluster: Cluster) -> Part:
     """The clients of the store and of the volumes."""
+    is_ceph = "backups" in cluster.ceph_uses
+    packages, units = ((initiator.PACKAGE,), initiator.UNITS) if initiator.is_needed(cluster) else ((), ())
     return Part(
-        packages=dict.fromkeys(on, (initiator.PACKAGE, *external_stores.CLIENTS.get(store.kind, ()))),
-        units=dict.fromkeys(on, (*initiator.UNITS, *(external_stores.PORT_MAPPER if store.kind == "nfs" else ()))),
+        packages=dict.fromkeys(on, (*packages, *external_stores.CLIENTS.get(store.kind, ()))),
+        units=dict.fromkeys(on, (*units, *(external_stores.PORT_MAPPER if store.kind == "nfs" else ()))),
+        files=dict.fromkeys(on, ceph.files("backups", "cinder", (PROGRAM.unit,), cluster) if is_ceph else ()),
     )
 
 
-def settings(store: Store) -> dict[str, str]:
+def settings(store: Store, cluster: Cluster) -> dict[str, str]:
     """Its options in `[DEFAULT]`."""
     driver, part_size = DRIVERS[store.kind]
-    own = external_stores.driver_options(store)
+    own = ceph.of_backups(cluster) if "backups" in cluster.ceph_uses else external_stores.driver_options(store)
     if store.kind == "nfs":
         own["backup_share"] = external_stores.export(store)
         own["backup_mount_options"] = external_stores.mount_options(store)

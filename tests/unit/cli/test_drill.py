@@ -1,5 +1,6 @@
 """`quorate drill`: what there is, and what can't be asked for; nothing is held here."""
 
+import dataclasses
 import json
 import shutil
 from pathlib import Path
@@ -9,6 +10,7 @@ from typer.testing import CliRunner, Result
 
 from quorate.cli import drill, drill_sequences, drill_tools
 from quorate.cli.drill_options import Options
+from quorate.cli.lab_spec import spec_of
 from quorate.cli.main import commands
 from quorate.cli.site import Format, Site
 from quorate.drill.faults import FAULTS
@@ -46,9 +48,12 @@ def test_a_lab_has_what_every_fault_needs(tmp_path: Path) -> None:
     here = drill_tools.tools(site, Hosts([]))
     assert {name: fault.missing(here) for name, fault in FAULTS.items() if fault.safe and fault.missing(here)} == {}
     (site.folder / "lab").mkdir(parents=True)
-    (site.folder / "lab/lab.json").write_text("{}")
+    (site.folder / "lab/lab.json").write_text(f'{{"spec": {spec_of(site).model_dump_json()}}}')
     lab = drill_tools.tools(site, Hosts([]))
     assert {name: fault.missing(lab) for name, fault in FAULTS.items() if fault.missing(lab)} == {}
+    containers = dataclasses.replace(lab, in_containers=True)
+    assert {"panic", "lying-disk", "memory-exhausted"} < {name for name in FAULTS if FAULTS[name].missing(containers)}
+    assert not FAULTS["power-loss"].missing(containers)
 
 
 def test_a_drill_that_was_not_held_is_among_the_others_for_programs() -> None:

@@ -179,7 +179,7 @@ def test_a_valid_file_has_no_findings() -> None:
                 "filesystem_store_datadirs: '/var/lib/quorate/image/a:1,/tmp/x:2'",
             )
         ),
-        ((6, "unknown-word"), MINIMAL + "  identity:\n  image: {store: {ceph: {}}}"),
+        ((6, "unknown-word"), MINIMAL + "  identity:\n  image: {store: {rados: {}}}"),
         ((7, "bad-store"), MINIMAL + "  identity:\n  messaging:\n  block-storage: {store: {nfs: {}}}"),
         ((7, "unknown-word"), MINIMAL + "  identity:\n  messaging:\n  block-storage: {store: {s3: {}}}"),
         (

@@ -24,7 +24,7 @@ from .openstack_server import PASSWORD, Server, issue
 SERVICES = ("identity", "image", "compute", "network", "block-storage")
 OUTSIDE = Outside("public", IPv4Interface("198.19.0.1/24"))
 NAMES = {"network": 2, "subnet": 2, "router": 1, "port": 2, "security_group": 1, "security_group_rule": 2}
-WHOLE = Counter(NAMES | {"floatingip": 1, "flavor": 1, "server": 1, "volume": 1, "image": 3})
+WHOLE = Counter(NAMES | {"floatingip": 1, "flavor": 1, "server": 1, "volume": 1, "image": 1})
 
 
 class Answering(BaseHTTPRequestHandler):
@@ -74,9 +74,8 @@ def create(
     server: Server, certificates: tuple[Path, Path], tmp_path: Path, users_see: None, monkeypatch: pytest.MonkeyPatch
 ) -> Callable[[], FirstServer]:
     monkeypatch.setattr(cloud, "PAUSE", 0.01)
-    (tmp_path / "kernel").write_bytes(b"kernel")
-    (tmp_path / "initramfs").write_bytes(b"initramfs")
-    system = System(tmp_path / "kernel", tmp_path / "initramfs", "quiet", 128)
+    (tmp_path / "disk").write_bytes(b"disk")
+    system = System(tmp_path / "disk", 128)
     services = {
         name: ServiceDesign(name, IPv4Address("127.0.0.1"), server.port, (), (), "front-address", None)
         for name in SERVICES
@@ -106,9 +105,7 @@ def test_it_is_complete_and_a_second_run_changes_nothing(
     (volume,) = objects.by_kind["volume"]
     assert built["config_drive"]
     assert [disk["uuid"] for disk in built["block_device_mapping_v2"]][1:] == [volume]
-    image = server.cloud.images[built["imageRef"]]
-    assert server.cloud.data[image["kernel_id"]] == b"kernel"
-    assert server.cloud.data[image["ramdisk_id"]] == b"initramfs"
+    assert server.cloud.data[built["imageRef"]] == b"disk"
     assert {network.get("provider:physical_network") for network in objects.by_kind["network"].values()} == {
         "public",
         None,

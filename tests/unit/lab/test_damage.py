@@ -10,6 +10,7 @@ from quorate.errors import LabError
 from quorate.lab import BmcSpec, DamageSpec, Lab, LabSpec, LinkSpec, MachineSpec, NetworkSpec
 from quorate.lab.machine import Condition
 from quorate.lab.network import Namespace
+from quorate.lab.system import Boot
 
 NOWHERE = Path("/nonexistent")
 
@@ -87,7 +88,7 @@ def test_without_power_nothing_starts_a_machine(lab: Lab) -> None:
         lab.power_on("ctl1")
     machine.switch_on()  # as its BMC does, which may have power of its own
     lab.start_if_on("ctl1")
-    machine.power_on(NOWHERE, NOWHERE, ())
+    machine.power_on(Boot(NOWHERE, NOWHERE))
     assert (machine.condition(), machine.is_on()) == (Condition.POWERLESS, False)
     assert not (machine.folder / "process").exists()
 

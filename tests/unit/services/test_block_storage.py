@@ -158,7 +158,11 @@ def test_backups_have_small_parts_on_every_store(backup: str, option: str) -> No
 
 @pytest.mark.parametrize(
     ("backup", "what"),
-    [("drbd", "must be one store"), ("{nfs: {}}", "`export`"), ("{s3: {backup_s3_store_secret_key: a}}", "DEFAULT")],
+    [
+        ("drbd", "or one store"),
+        ("{nfs: {}}", "`export`"),
+        ("{s3: {backup_s3_store_secret_key: a}}", "DEFAULT"),
+    ],
 )
 def test_a_wrong_store_for_backups(backup: str, what: str) -> None:
     with pytest.raises(ClusterFileError, match=what):

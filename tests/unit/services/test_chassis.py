@@ -164,7 +164,7 @@ def test_neutron_knows_the_physical_networks() -> None:
     for line in (
         "flat_networks = public,tenant",
         "network_vlan_ranges = public,tenant:100:199,tenant:300:300",
-        "physical_network_mtus = tenant:9000",
+        "physical_network_mtus = public:1500,tenant:9000",
     ):
         assert f"\n{line}\n" in conf
     assert "physical_network" not in files("ctl1")["/etc/neutron/neutron.conf"]

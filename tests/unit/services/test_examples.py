@@ -9,8 +9,9 @@ import pytest
 
 from quorate.cli.site import Site
 from quorate.converge.files import write
+from quorate.credentials.secrets import new_ceph_key
 from quorate.design.model import HostDesign
-from quorate.services import front
+from quorate.services import ceph, front
 
 EXAMPLES = sorted((Path(__file__).parents[3] / "examples").glob("*.yaml"))
 
@@ -29,6 +30,9 @@ def installed(site: Site, host: HostDesign, root: Path) -> dict[str, Path]:
 @pytest.mark.parametrize("example", EXAMPLES, ids=lambda path: path.stem)
 def test_haproxy_accepts_its_configuration(example: Path, tmp_path: Path) -> None:
     site = Site.open(Path(shutil.copy(example, tmp_path)))
+    site.secrets.create(())
+    for use in site.cluster.ceph_uses:
+        site.secrets.replace(ceph.secret(use, site.cluster), new_ceph_key())
     site.make_secrets()
     for host in site.design.hosts.values():
         if path := installed(site, host, tmp_path / host.name).get(front.CONFIGURATION):

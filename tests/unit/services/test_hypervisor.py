@@ -24,7 +24,7 @@ cluster: cloud
 nodes: [ctl1, ctl2, ctl3]
 compute-nodes: [cmp1, cmp2]
 services:
-  {database: , messaging: , identity: , image: , placement: , compute: %s, network: }
+  {database: , messaging: , identity: , image: , placement: , compute: %s, network: , block-storage: }
 """
 
 
@@ -56,13 +56,14 @@ def test_compute_nodes_change_only_the_firewall_of_controllers(monkeypatch: pyte
     with_them, without = work_out(cluster()), work_out(WITHOUT)
     assert list(with_them.compute_hosts) == ["cmp1", "cmp2"]
     assert replace(with_them, compute_hosts={}) == without
-    assert {*secret_names(cluster())} ^ {*secret_names(WITHOUT)} == {"internal-console"}
+    new = ["console", "hypervisor-cmp1", "hypervisor-cmp2", "ssh-host", "ssh-host.pub", "ssh-client", "ssh-client.pub"]
+    assert {*secret_names(cluster())} ^ {*secret_names(WITHOUT)} == {f"internal-{name}" for name in new}
 
 
 def test_only_root_and_its_program_can_read_a_secret() -> None:
     for file in work_out(cluster()).compute_hosts["cmp1"].files:
-        if "<" in text(file) and text(file) not in ("<tls-ca>", "<internal-ca>"):
-            group = "libvirt-qemu" if text(file) == "<internal-console>" else "nova"
+        if "<" in text(file) and text(file) not in ("<tls-ca>", "<internal-ca>") and ".pub>" not in text(file):
+            group = "libvirt-qemu" if file.path.startswith("/etc/pki/") else "nova"
             assert (file.mode, file.owner, file.group) in ((0o600, "root", "root"), (0o640, "root", group)), file.path
 
 

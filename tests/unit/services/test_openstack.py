@@ -241,6 +241,7 @@ def test_a_program_has_a_connection_for_each_message_that_it_handles(whole: Clus
     (pool,) = {int(size) for size in re.findall(r"^max_pool_size = (\d+)$", conf, re.MULTILINE)}
     for unit in units_of(name, whole).values():
         found = dict(re.findall(r"^Environment=OS_(\w+)=(\d+)$", unit, re.MULTILINE))
+        found.pop("DEFAULT__LONG_RPC_TIMEOUT", None)
         messages = int(found.pop("DEFAULT__EXECUTOR_THREAD_POOL_SIZE", 0))
         assert ("uwsgi" in unit) == (messages == 0)
         sections = {section.upper() for section in re.findall(r"^\[(\w+)\]\nconnection = ", conf, re.MULTILINE)}

@@ -54,6 +54,7 @@ async def _correct(tools: Tools, target: Target) -> None:
 def _clock(name: str, description: str, inject: Callable[[Tools, Target], Awaitable[None]]) -> Fault:
     return Fault(
         name=name,
+        needs_kernel="containers have the clock of this machine",
         needs=("commands",),
         description=description,
         inject=inject,

@@ -226,6 +226,13 @@ class Tools:
     """Like `backups`, and only in a lab."""
     in_lab: bool = False
     """The site is a lab, where every fault is allowed."""
+    in_containers: bool = False
+    """The nodes are containers, which share the kernel of this machine."""
+
+    @property
+    def node_kind(self) -> str:
+        """What the nodes are, for reports."""
+        return "containers" if self.in_containers else "kernels" if self.in_lab else "hosts"
 
     @property
     def healing_summary(self) -> str:
@@ -332,6 +339,8 @@ class Fault:
     """The services whose data can't survive. The drill leaves them out."""
     needs_server: bool = False
     """Only the first server of a lab shows its effect."""
+    needs_kernel: str = ""
+    """Why it isn't possible in a container, as a clause. Empty if it is."""
     safe: bool = False
     """It is allowed on a real cluster: every effect ends by itself or by a timer on the node."""
     default_targets: tuple[str, ...] = ("one",)
@@ -348,6 +357,11 @@ class Fault:
 
     def check(self, target: Target, tools: Tools) -> None:
         """Checks that the fault is possible and allowed on this target and site. Raises Refused."""
+        if tools.in_containers and self.needs_kernel:
+            raise Refused(
+                f"{self.name} needs nodes with kernels of their own: {self.needs_kernel}",
+                todo="Run `quorate lab down`, then `quorate lab up --nodes kernels`.",
+            )
         if self.targets_service and not target.units:
             raise Refused(f"{target.service} has no processes of its own on {target}")
         if self.targets_service and self.service_needs and not getattr(target, self.service_needs):
@@ -379,7 +393,8 @@ class Fault:
 
     def missing(self, tools: Tools) -> list[str]:
         """The tools that it needs and this site doesn't have."""
-        return [need for need in self.needs if getattr(tools, need) is None]
+        kernel = ["kernel"] if tools.in_containers and self.needs_kernel else []
+        return [*kernel, *(need for need in self.needs if getattr(tools, need) is None)]
 
     def loses(self, target: Target, nodes: Sequence[str]) -> tuple[str, ...]:
         """Those of all `nodes` that the cluster loses."""

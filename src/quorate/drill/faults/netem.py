@@ -42,6 +42,7 @@ async def _unshape(tools: Tools, target: Target) -> None:
 
 def _netem(name: str, description: str, words: str, fencing: Fencing = Fencing.NONE) -> Fault:
     return Fault(
+        needs_kernel="it loads the module sch_netem",
         name=name,
         needs=("commands",),
         description=description,

@@ -75,6 +75,7 @@ async def _stop_hog(tools: Tools, target: Target) -> None:
 
 PANIC = Fault(
     name="panic",
+    needs_kernel="it crashes the kernel",
     crashes=("kernel panic",),
     needs=("commands",),
     description="kernel panic of {target} (sysrq c)",
@@ -105,6 +106,7 @@ REBOOT = Fault(
 )
 CPU_STARVATION = Fault(
     name="cpu-starvation",
+    needs_kernel="it would take the processors of all containers",
     needs=("commands",),
     description="four busy programs per processor on {target}",
     inject=_starve,
@@ -115,6 +117,7 @@ CPU_STARVATION = Fault(
 )
 MEMORY_EXHAUSTED = Fault(
     name="memory-exhausted",
+    needs_kernel="it would take the memory of this machine",
     crashes=("out of memory",),
     needs=("commands",),
     description="one program takes all memory of {target}",

@@ -23,6 +23,7 @@ from quorate.drill.faults import transient
 from quorate.drill.faults.fault import DURATION, MARGIN, Fault, Fencing, Lost, Tools
 from quorate.drill.faults.targets import Target
 
+NO_DISKS = "containers have no disks, and write to the file system of this machine"
 DELAY = 100
 """Milliseconds by which a slow disk delays each read, write and flush."""
 LYING_TIME = 5.0
@@ -106,6 +107,7 @@ async def _restore_power(tools: Tools, target: Target) -> None:
 def _full_file_system(name: str, description: str, how: str) -> Fault:
     return Fault(
         name=name,
+        needs_kernel=NO_DISKS,
         needs=("commands",),
         description=description,
         inject=_fill(how),
@@ -128,6 +130,7 @@ def _faulty_disk(
 ) -> Fault:
     return Fault(
         name=name,
+        needs_kernel=NO_DISKS,
         needs=("commands",),
         description=description,
         inject=_break_disk(*words),
@@ -166,6 +169,7 @@ FAULTS = (
     ),
     Fault(
         name="lying-disk",
+        needs_kernel=NO_DISKS,
         needs=("commands", "power"),
         description=f"the disk of {{service}} on {{target}} drops acknowledged writes for {LYING_TIME:g} s; "
         "then a power cut",

@@ -137,6 +137,8 @@ class Verdict:
     """When the cluster was ready again, or the drill stopped waiting for it."""
     course: ObservedRecovery | None = None
     """The recovery plan of Pacemaker's scheduler beside the observation; None without a plan."""
+    node_kind: str = ""
+    """`containers` or `kernels` in a lab, else `hosts`."""
     cluster: str = ""
     """The cluster's name."""
     healed_after: float | None = None

@@ -444,6 +444,8 @@ class Report(_Part):
     may_fence: list[str] = []
     thorough: bool = True
     """Whether both replicas of each volume are checked and compared; false with `--quick`."""
+    node_kind: str = ""
+    """`containers` or `kernels` in a lab, else `hosts`. Empty in older reports, and for a drill without a verdict."""
     services: Mapping[str, Service] = {}
     """By probed service and address."""
     audit: Audit | None = None

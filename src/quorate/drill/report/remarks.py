@@ -45,6 +45,8 @@ def remarks(report: Report) -> Iterator[str]:
             yield f"The journal of {node} is missing or incomplete: {why}."
         for address, why in audit.unasked.items():
             yield f"Not checked whether two hosts use {address}: {why}."
+    if report.node_kind == "containers":
+        yield "The nodes are containers. Their page cache survives a power cut, so a missing flush wouldn't show."
     if not report.thorough:
         yield "Only the active replica was checked, and the replicas were not compared."
 

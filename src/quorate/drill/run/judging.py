@@ -52,6 +52,7 @@ def judge(
         fences=expectation.must_fence(drill, injection, forecast),
         may_fence=expectation.may_fence(drill, injection),
         thorough=drill.thorough,
+        node_kind=drill.tools.node_kind,
         services=services,
         audit=audited,
         problems=(

@@ -39,9 +39,8 @@ CONSOLE_EVERY = 20.0
 class System:
     """What the server starts from."""
 
-    kernel: Path
-    initramfs: Path
-    command_line: str
+    disk: Path
+    """A raw image."""
     memory: int
     """MiB."""
 
@@ -76,7 +75,7 @@ async def create(cloud: Cloud, system: System, outside: Outside, *, with_volume:
         HostError: the server can't be built, or doesn't answer.
     """
     with cloud.phase("Image and flavor of the first server"):
-        image = await _images(cloud, system)
+        image = await ensure_image(cloud, NAME, "raw", system.disk.read_bytes())
         flavor = await _flavor(cloud, system)
     with cloud.phase("Its networks and addresses"):
         port, address = await _network(cloud, outside)
@@ -92,19 +91,9 @@ async def create(cloud: Cloud, system: System, outside: Outside, *, with_volume:
     return FirstServer(id_, address, str(server.get(HOST, "")), with_volume)
 
 
-async def _images(cloud: Cloud, system: System) -> str:
-    """The image, with its kernel and initial file system. Returns its ID."""
-    kernel = await ensure_image(cloud, f"{NAME}-kernel", "aki", system.kernel.read_bytes())
-    initramfs = await ensure_image(cloud, f"{NAME}-initramfs", "ari", system.initramfs.read_bytes())
-    parts = {"kernel_id": kernel, "ramdisk_id": initramfs, "os_command_line": system.command_line}
-    # The system needs no disk, but Nova requires an image of one.
-    return await ensure_image(cloud, NAME, "raw", bytes(1 << 20), **parts)
-
-
-async def ensure_image(cloud: Cloud, name: str, format_: str, data: bytes, **properties: str) -> str:
+async def ensure_image(cloud: Cloud, name: str, format_: str, data: bytes) -> str:
     """An image with this data. Returns its ID."""
-    wanted = {"name": name, "disk_format": format_, "visibility": "public", **properties}
-    wanted["container_format"] = "bare" if format_ == "raw" else format_
+    wanted = {"name": name, "disk_format": format_, "container_format": "bare", "visibility": "public"}
     while True:
         found = await cloud.ensure("image", f"/v2/images?name={name}", "image", wanted, like=("name",))
         path = f"/v2/images/{found['id']}"

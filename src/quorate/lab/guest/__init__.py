@@ -1,7 +1,7 @@
 """The system of a small server for the lab's cloud: Debian's cloud kernel and busybox, 14 MB together.
 
-It starts from an initramfs and needs no disk. At port 80 it tells how many blocks it has written to its volume, and how
-many writes have failed:
+Its disk has a boot loader, the kernel and an initramfs, and is only read. At port 80 it tells how many blocks it has
+written to its volume, and how many writes have failed:
 
     {"written": 1234, "failed": 0}
 
@@ -39,6 +39,8 @@ FILES = {
 """The files of this folder, with their paths in the guest."""
 COMMAND_LINE = "console=ttyS0 no_timer_check quiet panic=5"
 """An emulated processor can be too slow for the kernel's check of the timer, which would end in a panic."""
+LOADER = f"DEFAULT linux\nLABEL linux\nLINUX kernel\nINITRD initramfs\nAPPEND {COMMAND_LINE}\n"
+DISK_KIB = 24 * 1024
 MEMORY = 128
 """MiB. With 64 the kernel hangs."""
 
@@ -51,14 +53,16 @@ class Guest:
 
     kernel: Path
     initramfs: Path
+    disk: Path
+    """A raw image that boots the two. A server with a separate kernel couldn't be migrated."""
 
 
 def build() -> Guest:
     """The files, from the cache or built now. Raises LabError."""
     texts = [resources.files(__name__).joinpath(name).read_text(encoding="utf-8") for name in FILES]
-    recipe = repr((SUITE, PACKAGES, MODULES, FILES, texts))
+    recipe = repr((SUITE, PACKAGES, MODULES, FILES, texts, LOADER))
     folder = cached("guests", hashlib.sha256(recipe.encode()).hexdigest()[:16], 512, _build)
-    return Guest(folder / "kernel", folder / "initramfs")
+    return Guest(folder / "kernel", folder / "initramfs", folder / "disk")
 
 
 def _build(folder: Path) -> None:
@@ -89,8 +93,18 @@ def _build(folder: Path) -> None:
     (kernel,) = (tree / "boot").glob("vmlinuz-*")
     kernel.rename(folder / "kernel")
     archive.unlink()
+    _write_disk(folder)
     for scaffold in (tree, root):
         shutil.rmtree(scaffold)
+
+
+def _write_disk(folder: Path) -> None:
+    """One FAT file system without a partition table, with SYSLINUX."""
+    disk, settings = folder / "disk", folder / "syslinux.cfg"
+    settings.write_text(LOADER)
+    run("mkfs.fat", "-C", disk, str(DISK_KIB))
+    run("mcopy", "-i", disk, folder / "kernel", folder / "initramfs", settings, "::")
+    run("syslinux", "--install", disk)
 
 
 def write_files(root: Path) -> None:

@@ -1,0 +1,24 @@
+# The reference cloud: three controllers with Galera, two compute nodes, and all images and disks in Ceph.
+# `make cloud` builds it in containers, with a small Ceph at the addresses of the monitors.
+cluster: cloud
+nodes: [ctl1, ctl2, ctl3]
+compute-nodes: [cmp1, cmp2]
+# In the lab, the nodes share the processors of this machine, and a busy one may be silent for longer than a second.
+token: 5s
+ceph:
+  monitors: [10.20.0.201, 10.20.0.202, 10.20.0.203]
+services:
+  database: {replicated_by: galera}
+  messaging:
+  identity:
+  image:
+  placement:
+  compute: # Nova
+  network: # Neutron with OVN
+    provider_networks: # for routers and floating IPs; in the lab, this machine is 198.19.0.1 on the first one
+      public: {nic: ext0, on: [cmp1, cmp2, ctl3]} # three gateways: the last of two wouldn't take over
+  block-storage: {backup: ceph} # Cinder
+  orchestration: # Heat
+  dashboard:
+objectives:
+  default: {downtime: 60s}

@@ -1,0 +1,176 @@
+"""The lab for a cluster file: its machines, networks and packages, and its Ceph."""
+
+from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Address, IPv4Interface, IPv4Network
+
+from quorate.cli.site import Site
+from quorate.cluster.model import Cluster, Host, Services
+from quorate.design.model import Design, HostDesign
+from quorate.errors import InputError
+from quorate.lab import (
+    BmcSpec,
+    CephSpec,
+    CephUserSpec,
+    LabSpec,
+    LinkSpec,
+    MachineSpec,
+    MonitorSpec,
+    NetworkSpec,
+    Nodes,
+    SoftwareSpec,
+)
+from quorate.services import ceph, external_stores
+
+COMPUTE_MEMORY = "3G"
+"""The memory of a compute node: QEMU emulates the servers, and each takes 200 MB and more."""
+EXTERNAL = IPv4Network("198.19.0.0/16")
+"""The addresses of provider networks. Sites don't route this range (RFC 2544)."""
+
+
+def choose_nodes(site: Site, wanted: Nodes | None) -> Nodes:
+    """The kind of the lab's nodes. Raises InputError.
+
+    By default it is that of the existing lab. A new one has containers for a cloud on Ceph, and kernels otherwise.
+    """
+    reason = _needs_kernels(site.design)
+    if wanted is Nodes.CONTAINERS and reason:
+        raise InputError(
+            f"containers can't run this cluster: {reason}",
+            where=str(site.path),
+            todo="Use `--nodes kernels`. For containers, write `replicated_by: galera`, and use Ceph as the store.",
+        )
+    if wanted is None and site.lab.exists():
+        return site.lab.spec.nodes
+    return wanted or (Nodes.CONTAINERS if site.cluster.ceph_uses and not reason else Nodes.KERNELS)
+
+
+def _needs_kernels(design: Design) -> str:
+    """What needs modules or disks in each node; empty if nothing does."""
+    if design.volumes:
+        return f"DRBD needs a kernel for each node, and replicates {', '.join(each.name for each in design.volumes)}"
+    if {*external_stores.CLIENTS["nfs"]} & {*_packages(design.all_hosts)}:
+        return "NFS needs a kernel for each node"
+    return ""
+
+
+def spec_of(site: Site, *, bare: bool = False, nodes: Nodes = Nodes.KERNELS) -> LabSpec:
+    """The lab for a site: machines, networks and packages from its cluster file."""
+    cluster, packages = site.cluster, _packages(site.design.hosts)
+    bmcs = IPv4Network((next(iter(cluster.nodes.values())).bmc.ipmi, 24), strict=False)
+    return LabSpec(
+        name=cluster.name,
+        machines=(*_controllers(site), *_compute_nodes(site, bmcs, bare=bare)),
+        networks=(
+            *(
+                NetworkSpec(name=network.name, client=_client_address(cluster, site.design, network.name))
+                for network in cluster.networks.values()
+            ),
+            *_provider_networks(cluster),
+        ),
+        bmc_network=NetworkSpec(name="bmc", client=IPv4Interface((bmcs[-2], bmcs.prefixlen))),
+        packages=() if bare else packages,
+        offline=packages if bare else (),
+        memory=_memory(cluster.services),
+        # The label's partition table and LVM's own take less than that; the file is sparse.
+        data_bytes=sum(volume.size for volume in site.design.volumes) + (1 << 30),
+        nodes=nodes,
+        ceph=_ceph(site),
+    )
+
+
+def _packages(hosts: Mapping[str, HostDesign]) -> tuple[str, ...]:
+    return tuple(sorted({package for host in hosts.values() for package in host.packages}))
+
+
+def _controllers(site: Site) -> Iterator[MachineSpec]:
+    for node in site.cluster.nodes.values():
+        bmc = BmcSpec(address=node.bmc.ipmi, user=node.bmc.user, password_file=site.secrets.path(f"bmc-{node.name}"))
+        has_switch = bool(site.cluster.provider_interfaces(node.name))
+        yield MachineSpec(name=node.name, links=_links(site.cluster, node), bmc=bmc, has_switch=has_switch)
+
+
+def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[MachineSpec]:
+    """They have an image of their own. Their BMCs get free addresses, because the cluster doesn't use them."""
+    packages = _packages(site.design.compute_hosts)
+    software = SoftwareSpec(packages=() if bare else packages, offline=packages if bare else ())
+    taken = {node.bmc.ipmi for node in site.cluster.nodes.values()}
+    free = (address for address in map(bmcs.__getitem__, range(127, 0, -1)) if address not in taken)
+    for node, address in zip(site.cluster.compute_nodes.values(), free, strict=False):
+        bmc = BmcSpec(address=address, user="admin", password_file=site.secrets.path(f"bmc-{node.name}"))
+        yield MachineSpec(
+            name=node.name,
+            links=_links(site.cluster, node),
+            bmc=bmc,
+            software=software,
+            memory=COMPUTE_MEMORY,
+            has_switch=True,
+        )
+
+
+def _links(cluster: Cluster, host: Host) -> tuple[LinkSpec, ...]:
+    links = [LinkSpec(network=name, address=each.address, nic=each.nic or name) for name, each in host.links.items()]
+    interfaces = cluster.provider_interfaces(host.name).items()
+    return (*links, *(LinkSpec(network=name, address=None, nic=nic) for name, nic in interfaces))
+
+
+def _provider_networks(cluster: Cluster) -> Iterator[NetworkSpec]:
+    """The provider networks. This host has the first address of a network on each, as its gateway."""
+    networks = cluster.services.network.provider_networks if cluster.services.network else ()
+    for name, network in zip(networks, EXTERNAL.subnets(new_prefix=24), strict=False):
+        yield NetworkSpec(name=name, client=IPv4Interface((network[1], network.prefixlen)))
+
+
+def _memory(services: Services) -> str:
+    """The memory of a machine. It takes only what its programs use."""
+    if services.compute or services.network or services.block_storage or services.orchestration:
+        return "4G"
+    return "1G" if list(services.declared()) == ["database"] else "2G"
+
+
+def _client_address(cluster: Cluster, design: Design, network: str) -> IPv4Interface:
+    """The address of the operator and the clients on a network: the highest free one."""
+    cidr = cluster.networks[network].cidr
+    taken = _taken(cluster, design, network) | {*(cluster.ceph.monitors if cluster.ceph else ())}
+    free = next(address for address in reversed(list(cidr.hosts())) if address not in taken)
+    return IPv4Interface((free, cidr.prefixlen))
+
+
+def _taken(cluster: Cluster, design: Design, network: str) -> set[IPv4Address]:
+    """The addresses of the hosts on a network, and those of the services."""
+    taken = {host.address_on(network) for host in cluster.all_hosts.values() if network in host.links}
+    return taken | {service.address for service in design.services.values()}
+
+
+def _ceph(site: Site) -> CephSpec | None:
+    cluster = site.cluster
+    if not cluster.ceph or not cluster.ceph_uses:
+        return None
+    pools, users = cluster.ceph.pools, {cluster.ceph.users[use]: use for use in cluster.ceph_uses}
+    return CephSpec(
+        monitors=tuple(_monitors(site)),
+        pools=tuple(dict.fromkeys(pools[use] for use in cluster.ceph_uses)),
+        users=tuple(
+            CephUserSpec(
+                name=name,
+                key_file=site.secrets.path(ceph.secret(use, cluster)),
+                capabilities=ceph.capabilities(name, cluster),
+            )
+            for name, use in users.items()
+        ),
+    )
+
+
+def _monitors(site: Site) -> Iterator[MonitorSpec]:
+    """Raises InputError for an address that the lab's Ceph can't have."""
+    cluster = site.cluster
+    for address in ceph.section(cluster).monitors:
+        network = next((each for each in cluster.networks.values() if address in each.cidr), None)
+        if network is None or address in _taken(cluster, site.design, network.name):
+            raise InputError(
+                f"the lab's Ceph can't have the monitor {address}: it is "
+                + ("an address of the cluster" if network else "on no network of the cluster file"),
+                where=str(site.path),
+                means="The lab has no routers, and runs Ceph beside the nodes.",
+                todo="Copy the file, write free addresses of one of its networks under `monitors`, and use the copy.",
+            )
+        yield MonitorSpec(network=network.name, address=IPv4Interface((address, network.cidr.prefixlen)))
