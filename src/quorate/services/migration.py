@@ -45,7 +45,7 @@ def files(host: str, libvirt: str, cluster: Cluster) -> tuple[File, ...]:
 
 def _tls(host: str, libvirt: str, cluster: Cluster) -> tuple[File, ...]:
     ca, pair, restarts = (Secret("internal-ca"),), (Secret(f"internal-hypervisor-{host}"),), (libvirt,)
-    allowed = "".join(f'    "CN=hypervisor-{name},O=Quorate",\n' for name in cluster.compute_nodes)
+    allowed = "".join(f'    "O=Quorate,CN=hypervisor-{name}",\n' for name in cluster.compute_nodes)
     daemon = f"""\
 {HEAD} The other settings are libvirt's defaults.
 # The default comes from the firmware. No server can move between two hosts that have the same.

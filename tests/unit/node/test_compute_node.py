@@ -9,6 +9,7 @@ import pytest
 from quorate import node
 
 MODULES = {
+    "nova/virt/libvirt/host.py": "class Host:\n    get_connection = None\n",
     "nova/cmd/compute.py": "from nova.scheduler.client import report\n"
     "def main():\n    print(report.SchedulerReportClient())\n    print(report.SchedulerReportClient())\n",
     "nova/scheduler/client/report.py": "import os\nfrom keystoneauth1 import exceptions as login\n"
@@ -34,6 +35,7 @@ def run(folder: Path, answers: str) -> subprocess.CompletedProcess[str]:
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(content)
         (folder / path.partition("/")[0] / "__init__.py").touch()  # otherwise one that is installed comes first
+    (folder / "neutron_retries.py").write_text("def install():\n    pass\n")
     text = node.source("compute_node")
     assert "\nINTERVAL = 5\n" in text
     (folder / "entry.py").write_text(text.replace("\nINTERVAL = 5\n", "\nINTERVAL = 0\n"))

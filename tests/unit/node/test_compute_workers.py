@@ -50,6 +50,7 @@ def run(folder: Path, answer: str) -> subprocess.CompletedProcess[str]:
     for package in PACKAGES:  # otherwise one that is installed comes first
         (folder / package / "__init__.py").touch()
     (folder / "hang_timer.py").write_text("def install():\n    print('timer')\n")
+    (folder / "neutron_retries.py").write_text("def install():\n    pass\n")
     (folder / "lost_builds.py").write_text("def install():\n    print('task')\n")
     (folder / "entry.py").write_text(node.source("compute_workers"))
     argv, environment = [sys.executable, folder / "entry.py"], {"ANSWER": answer}

@@ -13,6 +13,7 @@ from quorate.cluster.loading import load
 from quorate.services import network
 
 MODULES = {
+    "guest_resolvers.py": "def install():\n    pass\n",
     "neutron_lib/callbacks/registry.py": "import os\ndef publish(_, event, trigger):\n    print(event, os.getpid())\n",
     "neutron_lib/callbacks/events.py": "BEFORE_SPAWN, AFTER_INIT = 'prepared', 'connected'\n",
     "neutron_lib/callbacks/resources.py": "PROCESS = 'process'\n",

@@ -7,6 +7,7 @@ from pathlib import Path
 from quorate import node
 
 MODULES = {
+    "guest_resolvers.py": "def install():\n    pass\n",
     "neutron/cmd/eventlet/server.py": "print('prepared for eventlet')\n"
     "class server:\n    boot_server = staticmethod(lambda work: work())\n",
     "neutron/manager.py": "def init():\n    print('loaded')\n",
