@@ -57,6 +57,13 @@ def test_a_server_moves_in_a_cold_migration(cloud: Site) -> None:
     assert first(cloud)[HOST] != host
 
 
+def test_a_volume_in_use_is_backed_up(cloud: Site) -> None:
+    backup = openstack(cloud, "volume", "backup", "create", "--force", "-f", "value", "-c", "id", "first")
+    status = ("volume", "backup", "show", "-f", "value", "-c", "status", backup)
+    await_that(lambda: openstack(cloud, *status) != "creating", "the end of the backup")
+    assert openstack(cloud, *status) == "available"
+
+
 def test_a_wrong_key_and_a_missing_pool_are_named_before_any_change(cloud: Site) -> None:
     secrets, text = Secrets(cloud.state / "secrets"), cloud.file.read_text()
     key = secrets.read("ceph-glance")

@@ -1,6 +1,6 @@
 """A Galera cluster in containers: what they may do to this machine, and a power cut during a schema change."""
 
-import subprocess
+import contextlib
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -66,4 +66,6 @@ def test_the_lab_leaves_nothing_behind(galera: Site) -> None:
     assert not any((each / name).exists() for each in HIERARCHIES)
     assert not list(Path("/run/netns").glob(f"{name}*"))
     assert str(galera.state) not in Path("/proc/self/mounts").read_text()
-    assert subprocess.run(["grep", "-qs", name, *Path("/proc").glob("[0-9]*/cgroup")], check=False).returncode
+    for process in Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):  # it has ended, or is a zombie: an earlier test started containers itself
+            assert name not in (process / "cgroup").read_text() or not (process / "cmdline").read_text()

@@ -66,7 +66,9 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
         config=CONFIG,
         settings=settings(block_storage, cluster),
         packages=external_stores.CLIENTS.get(store.kind, ()) if store else (),
-        files=ceph.files("volumes", "cinder", ("cinder-volume.service",), cluster) if in_ceph else (),
+        files=(*ceph.files("volumes", "cinder", ("cinder-volume.service",), cluster), ceph.attaching_keyring(cluster))
+        if in_ceph
+        else (),
         programs=(
             Program(
                 "api",

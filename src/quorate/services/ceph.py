@@ -1,6 +1,6 @@
 """Clients of a site's Ceph: Glance, Cinder, and the compute nodes.
 
-Quorate's files are in a folder of their own, so those of a Ceph that runs on the same hosts stay as they are. Each user
+Quorate's files are in a folder of their own, so the settings of a Ceph on the same hosts stay as they are. Each user
 has a configuration file that names its keyring. Only the service's group can read that.
 
 Nova and Cinder clone a raw image within Ceph instead of copying it. For that Glance tells them its location. QEMU gets
@@ -65,6 +65,13 @@ log_to_file = false
 """
     key = (f"[client.{ceph.users[use]}]\nkey = ", Secret(secret(use, cluster)), "\n")
     return File(configuration(use), (text,), restarts=restarts), File(keyring, key, 0o640, restarts, group=group)
+
+
+def attaching_keyring(cluster: Cluster) -> File:
+    """The key with which Cinder's own programs attach a volume, as for a backup. os-brick reads no other path."""
+    user = section(cluster).users["volumes"]
+    key = (f"[client.{user}]\nkey = ", Secret(secret("volumes", cluster)), "\n")
+    return File(f"/etc/ceph/ceph.client.{user}.keyring", key, 0o640, group="cinder")
 
 
 def libvirt_secret(use: str, cluster: Cluster) -> str:

@@ -85,7 +85,7 @@ def finish(process: subprocess.Popen[str]) -> None:
 @contextlib.contextmanager
 def galera_server(folder: Path, socket: Path) -> Iterator[Server]:
     """The first server of a cluster, started with the product's options."""
-    identity, change = galera_start.position(str(folder))
+    identity, change = galera_start.position(str(folder)).values()
     note = {"cluster": identity, "change": change, "without": []}
     begins = list(galera_start.options(galera_start.BEGIN, str(folder), "", note))
     argv = ["mariadbd", "--no-defaults", f"--datadir={folder}", f"--socket={socket}", "--skip-networking", *begins]
@@ -112,7 +112,7 @@ def test_the_copy_has_all_commits_until_the_clients_were_cut_off(
     while client.last < at_the_pause + 200:  # clients continue
         time.sleep(0.01)
     client.cut_off()
-    assert galera_start.position(str(folder)) == ("", galera_start.NEVER_STARTED)
+    assert galera_start.position(str(folder)) == {"cluster": "", "change": galera_start.NEVER_STARTED}
     finish(copying)
     finish(begin(server, folder, "adopt"))
 
@@ -127,7 +127,7 @@ def test_the_copy_has_all_commits_until_the_clients_were_cut_off(
     recovery.write_text(f'#!/bin/sh\nexec {shlex.join(["mariadbd", "--no-defaults", *own])} "$@"\n')
     recovery.chmod(0o700)
     monkeypatch.setattr(galera_start, "SERVER", str(recovery))
-    found, change = galera_start.position(str(folder))
+    found, change = galera_start.position(str(folder)).values()
     assert found == identity, "after a crash, too"
     assert change > galera_start.NEVER_STARTED
 
