@@ -11,7 +11,7 @@ PACKAGES = sorted(
     {
         str(file.parent.relative_to(SOURCE))
         for file in SOURCE.glob("quorate/*/**/*.py")
-        if not file.parent.is_symlink()  # the examples
+        if not file.is_relative_to(SOURCE / "quorate/examples")  # a link, with the labs of the examples
     }
 )
 
