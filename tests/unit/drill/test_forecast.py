@@ -3,9 +3,11 @@
 import dataclasses
 from datetime import timedelta
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from quorate.cluster import loading
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import Design, work_out
@@ -13,6 +15,8 @@ from quorate.drill.audit.audit import Injection
 from quorate.drill.clients.outage import Gap, Outage
 from quorate.drill.faults import FAULTS, Tools
 from quorate.drill.faults.targets import Target
+from quorate.drill.prediction import expectation as expectation_module
+from quorate.drill.prediction import forecast as forecast_module
 from quorate.drill.prediction.expectation import compare, has_objective
 from quorate.drill.prediction.forecast import (
     ComparedForecast,
@@ -217,3 +221,15 @@ def test_without_a_majority_no_node_is_fenced(site: Cluster, design: Design) -> 
     everything = predict(site, design, ("feed-a", "feed-b"), {"database": "ctl1"})
     assert (everything.quorate, everything.fenced) == (False, ())
     assert everything.damage.silent == everything.lost
+
+
+def test_galera_s_writer_has_moved_even_if_its_node_is_the_writer_again() -> None:
+    text = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: galera}}\n"
+    cluster = loading.load(text, "lab.yaml")
+    design, active = work_out(cluster), {"database": "ctl1"}
+    predicted = forecast_module.predict(cluster, design, ("ctl1",), active)
+    seen = forecast_module.Snapshot(lost=("ctl1",), fenced=("ctl1",), serving=active, healed=100.0)
+    state, drill = SimpleNamespace(active=active), SimpleNamespace(design=design)
+    assert (
+        expectation_module.compare(drill, predicted, seen, None, (state, state), {"database": None}).differences == []
+    )

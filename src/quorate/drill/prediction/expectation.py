@@ -96,6 +96,12 @@ def compare(
         snapshot = Snapshot(lost=fenced, fenced=fenced, serving=states[1].active, healed=injection.over)
     known = {name: outage for name, outage in outages.items() if name in forecast.fates}
     moved = _moved(drill.design, states[0], snapshot.serving)
+    # Galera's writer has changed if its node was lost, even if that node is the writer again after its return.
+    moved += [
+        name
+        for name, each in drill.design.services.items()
+        if each.servers and states[0].active.get(name) in snapshot.lost
+    ]
     return ComparedForecast(forecast, snapshot, observed_fates(forecast, known, moved, snapshot))
 
 
