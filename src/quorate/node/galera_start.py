@@ -236,7 +236,7 @@ def permit(path: str) -> None:
 def main(data: str, path: str, accounts: str, own: str, *nodes: str) -> "NoReturn":
     """Decides, and becomes MariaDB."""
     note = position(data) | {"process": os.getpid(), "begins": False, "waits": "", "without": []}
-    # Without a position in its file, Galera would take the data of the running server for newer, whatever it is.
+    # Without a position in its file, Galera could prefer the data of the running server, even if that is older.
     has_view = os.path.exists(f"{data}/{VIEW}") and os.path.getsize(f"{data}/{VIEW}") > 0
     note["view"] = has_view and "change" in note and not note.get("interrupted")
     decision = wait(own, dict(each.split("=", 1) for each in nodes), path, note)

@@ -41,11 +41,11 @@ def capabilities(user: str, cluster: Cluster) -> dict[str, str]:
     uses = [use for use in cluster.ceph_uses if ceph.users[use] == user]
     written = dict.fromkeys(ceph.pools[use] for use in uses)
     profiles = [f"profile rbd pool={pool}" for pool in written]
-    read = profiles[:]
+    on_osds = profiles[:]
     if "images" in cluster.ceph_uses and ceph.pools["images"] not in written and {"volumes", "servers"} & {*uses}:
         # Nova also clones a server's disk into that pool, for a snapshot.
-        read.append(f"profile {'rbd' if 'servers' in uses else 'rbd-read-only'} pool={ceph.pools['images']}")
-    return {"mon": "profile rbd", "osd": ", ".join(read), "mgr": ", ".join(profiles)}
+        on_osds.append(f"profile {'rbd' if 'servers' in uses else 'rbd-read-only'} pool={ceph.pools['images']}")
+    return {"mon": "profile rbd", "osd": ", ".join(on_osds), "mgr": ", ".join(profiles)}
 
 
 def configuration(use: str) -> str:
@@ -63,15 +63,18 @@ mon_host = {",".join(map(str, ceph.monitors))}
 keyring = {keyring}
 log_to_file = false
 """
-    key = (f"[client.{ceph.users[use]}]\nkey = ", Secret(secret(use, cluster)), "\n")
+    key = _keyring(use, cluster)
     return File(configuration(use), (text,), restarts=restarts), File(keyring, key, 0o640, restarts, group=group)
 
 
 def attaching_keyring(cluster: Cluster) -> File:
     """The key with which Cinder's own programs attach a volume, as for a backup. os-brick reads no other path."""
     user = section(cluster).users["volumes"]
-    key = (f"[client.{user}]\nkey = ", Secret(secret("volumes", cluster)), "\n")
-    return File(f"/etc/ceph/ceph.client.{user}.keyring", key, 0o640, group="cinder")
+    return File(f"/etc/ceph/ceph.client.{user}.keyring", _keyring("volumes", cluster), 0o640, group="cinder")
+
+
+def _keyring(use: str, cluster: Cluster) -> tuple[str | Secret, ...]:
+    return f"[client.{section(cluster).users[use]}]\nkey = ", Secret(secret(use, cluster)), "\n"
 
 
 def libvirt_secret(use: str, cluster: Cluster) -> str:
