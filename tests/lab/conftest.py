@@ -1,7 +1,8 @@
-"""Tests on real nodes. They share two clusters, and run in the order of their files.
+"""Tests on real nodes. They share three clusters, and run in the order of their files.
 
 `site` has only a database, on nodes that start with Debian and sshd alone. `openstack` is examples/lab.yaml, on nodes
-with all packages. Only one of these labs runs at a time, as two would compete for the processors.
+with all packages. `reference` is examples/cloud-ceph.yaml in containers. Only one of these labs runs at a time, as two
+would compete for the processors.
 """
 
 import json
@@ -166,6 +167,31 @@ def openstack(request: pytest.FixtureRequest) -> Site:
         _replace_other_labs(site)
         site.quorate("apply")
     return site
+
+
+@pytest.fixture(scope="session")
+def _reference(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    for site in lab(tmp_path_factory.mktemp("ceph") / "cloud.yaml", EXAMPLES / "cloud-ceph.yaml"):
+        site.quorate("demo", timeout=2300)
+        yield site
+
+
+@pytest.fixture
+def reference(request: pytest.FixtureRequest) -> Site:
+    """The cloud after `quorate demo`, with its first server and a power cut; or $QUORATE_TEST_CEPH."""
+    if there := os.environ.get("QUORATE_TEST_CEPH"):
+        return Site(Path(there))
+    site: Site = request.getfixturevalue("_reference")
+    if site not in _UP:
+        _replace_other_labs(site)
+        site.quorate("demo", timeout=2300)
+    return site
+
+
+@pytest.fixture(params=["reference", pytest.param("openstack", marks=pytest.mark.long)])
+def any_cloud(request: pytest.FixtureRequest) -> Site:
+    """For tests that need no kernel. CI has time for one of the two labs."""
+    return request.getfixturevalue(request.param)
 
 
 def await_that(condition: Callable[[], bool], what: str, limit: float = 180) -> None:

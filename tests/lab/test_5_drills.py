@@ -66,10 +66,10 @@ def test_a_full_stop_of_all_nodes_at_once(openstack: Site) -> None:
     assert report["nodes"] == ["ctl3", "ctl1", "ctl2"]
 
 
-def test_what_can_not_be_broken_is_refused(openstack: Site) -> None:
-    said = openstack.quorate("drill", "kill", "--on", "ctl1", status=2).stderr
+def test_what_can_not_be_broken_is_refused(any_cloud: Site) -> None:
+    said = any_cloud.quorate("drill", "kill", "--on", "ctl1", status=2).stderr
     assert "a service on a node" in said
     assert (
         "Did you mean `active:identity`?"
-        in openstack.quorate("drill", "kill", "--on", "active:identty", status=2).stderr
+        in any_cloud.quorate("drill", "kill", "--on", "active:identty", status=2).stderr
     )

@@ -21,7 +21,7 @@ def test_clients_get_another_server_without_a_start_of_mariadb(tmp_path_factory:
         site.quorate("apply")
         site.quorate("status")
         assert_quick_without_changes(site)
-        _assert_deleted_data_comes_back(site)
+        assert_deleted_data_comes_back(site)
         for fault in ("power-loss", "kill"):
             before = site.json("status")["active"]["database"]
             site.json("drill", fault, "--on", "active:database")
@@ -100,7 +100,7 @@ def test_the_token_changes_while_a_client_writes(tmp_path_factory: pytest.TempPa
         assert [site.boot(node) for node in NODES] == boots, "no node was fenced"
 
 
-def _assert_deleted_data_comes_back(site: Site) -> None:
+def assert_deleted_data_comes_back(site: Site) -> None:
     writer = site.json("status")["active"]["database"]
     other = next(node for node in NODES if node != writer)
     site.sql(writer, "CREATE DATABASE precious; CREATE TABLE precious.things (id INT PRIMARY KEY)")

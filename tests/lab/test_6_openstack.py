@@ -33,22 +33,22 @@ def stock_client(site: Site, *words: str) -> Any:
     return json.loads(done.stdout)
 
 
-def test_the_stock_client_works_over_verified_tls(openstack: Site, tmp_path: Path) -> None:
-    assert stock_client(openstack, "token", "issue")["id"].startswith("gAAAA"), "a Fernet token"
-    project = stock_client(openstack, "project", "create", "--or-show", "seen")
-    user = stock_client(openstack, "user", "create", "--or-show", "--project", project["id"], "seen")
+def test_the_stock_client_works_over_verified_tls(any_cloud: Site, tmp_path: Path) -> None:
+    assert stock_client(any_cloud, "token", "issue")["id"].startswith("gAAAA"), "a Fernet token"
+    project = stock_client(any_cloud, "project", "create", "--or-show", "seen")
+    user = stock_client(any_cloud, "user", "create", "--or-show", "--project", project["id"], "seen")
     assert user["default_project_id"] == project["id"]
     content = os.urandom(3 << 20)
     (tmp_path / "given").write_bytes(content)
     given = ("--file", str(tmp_path / "given"), "--disk-format", "raw", "seen")
-    image = stock_client(openstack, "image", "create", *given)
-    assert "seen" in [each["Name"] for each in stock_client(openstack, "image", "list")]
-    argv = [str(QUORATE), "lab", "run", "--file", str(openstack.file), "--", str(CLIENT), "image", "save"]
+    image = stock_client(any_cloud, "image", "create", *given)
+    assert "seen" in [each["Name"] for each in stock_client(any_cloud, "image", "list")]
+    argv = [str(QUORATE), "lab", "run", "--file", str(any_cloud.file), "--", str(CLIENT), "image", "save"]
     subprocess.run([*argv, "--file", str(tmp_path / "got"), image["id"]], timeout=120, check=True)
     assert hashlib.sha256((tmp_path / "got").read_bytes()).digest() == hashlib.sha256(content).digest()
 
 
-def test_a_client_that_trusts_another_authority_is_refused_by_itself(openstack: Site, tmp_path: Path) -> None:
+def test_a_client_that_trusts_another_authority_is_refused_by_itself(any_cloud: Site, tmp_path: Path) -> None:
     other = tmp_path / "other.pem"
     argv = [
         "openssl",
@@ -64,23 +64,23 @@ def test_a_client_that_trusts_another_authority_is_refused_by_itself(openstack: 
     ]
     subprocess.run([*argv, "-keyout", tmp_path / "key", "-out", other], check=True, capture_output=True)
     words = ["token", "issue", "--os-cacert", str(other)]
-    argv = [str(QUORATE), "lab", "run", "--file", str(openstack.file), "--", str(CLIENT), *words]
+    argv = [str(QUORATE), "lab", "run", "--file", str(any_cloud.file), "--", str(CLIENT), *words]
     done = subprocess.run(argv, capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode != 0
     assert "certificate" in (done.stdout + done.stderr).lower()
 
 
-def test_a_second_apply_changes_nothing_and_is_quick(openstack: Site) -> None:
-    openstack.await_ready()
-    assert_quick_without_changes(openstack)
+def test_a_second_apply_changes_nothing_and_is_quick(any_cloud: Site) -> None:
+    any_cloud.await_ready()
+    assert_quick_without_changes(any_cloud)
 
 
-def test_nothing_listens_that_the_design_does_not_list(openstack: Site) -> None:
-    design = work_out(load(openstack.file.read_bytes(), str(openstack.file)))
+def test_nothing_listens_that_the_design_does_not_list(any_cloud: Site) -> None:
+    design = work_out(load(any_cloud.file.read_bytes(), str(any_cloud.file)))
     for name, host in design.hosts.items():
-        shown = json.loads(openstack.on(name, "ip", "-json", "-4", "address"))
+        shown = json.loads(any_cloud.on(name, "ip", "-json", "-4", "address"))
         addresses = {address["local"] for interface in shown for address in interface["addr_info"]}
-        output, processes = openstack.on(name, *COMMAND), openstack.on(name, *PROCESSES)
+        output, processes = any_cloud.on(name, *COMMAND), any_cloud.on(name, *PROCESSES)
         difference = compare(output, host.listeners, addresses)
         assert not difference.unexpected, f"{name}: {', '.join(map(str, difference.unexpected))}"
         assert not difference.missing, f"{name}: {difference.missing}"
@@ -108,30 +108,30 @@ with ThreadPoolExecutor(len(places)) as pool: print(json.dumps(dict(zip(places, 
 """
 
 
-def test_the_ports_are_open_and_encrypted_as_documented(openstack: Site) -> None:
+def test_the_ports_are_open_and_encrypted_as_documented(any_cloud: Site) -> None:
     """This machine is on the management network, too, but it isn't one of the cluster's nodes."""
-    openstack.await_ready()
-    design, table = work_out(load(openstack.file.read_bytes(), str(openstack.file))), documented()
+    any_cloud.await_ready()
+    design, table = work_out(load(any_cloud.file.read_bytes(), str(any_cloud.file))), documented()
     expected = {}
     for listener in design.hosts["ctl1"].listeners:
         if listener.protocol == "tcp" and listener.address.startswith("10.20.0."):
             port = port_of(listener)
             kind = "closed" if port.reach is Reach.CLUSTER else "TLS" if table[port] == "TLS" else "open"
             expected[f"{listener.address}:{listener.port}"] = kind
-    argv = [str(QUORATE), "lab", "run", "--file", str(openstack.file), "--", sys.executable, "-c", CONNECT]
-    argv += [str(openstack.state / "tls/ca.pem"), str(openstack.state / "tls-internal/ca.pem"), *expected]
+    argv = [str(QUORATE), "lab", "run", "--file", str(any_cloud.file), "--", sys.executable, "-c", CONNECT]
+    argv += [str(any_cloud.state / "tls/ca.pem"), str(any_cloud.state / "tls-internal/ca.pem"), *expected]
     found = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=True)
     assert json.loads(found.stdout) == expected
     closed = [place for place, kind in expected.items() if kind == "closed"]
     assert closed
     code = "import socket, sys; [socket.create_connection(each.split(':'), 5).close() for each in sys.argv[1:]]"
-    openstack.on("ctl2", "python3", "-c", code, *closed)
+    any_cloud.on("ctl2", "python3", "-c", code, *closed)
 
     apis = [
         each for each in design.hosts["ctl1"].listeners if each.process == "uwsgi-core" and each.reach is not Reach.HOST
     ]
     assert {table[port_of(each)] for each in apis} == {"TLS"}
-    openstack.on("ctl2", "python3", "-c", VERIFY, *(f"{each.address}:{each.port}" for each in apis))
+    any_cloud.on("ctl2", "python3", "-c", VERIFY, *(f"{each.address}:{each.port}" for each in apis))
 
 
 VERIFY = """
@@ -144,30 +144,31 @@ for place in sys.argv[1:]:
 """Connects to API servers as HAProxy does. Each has another name in its certificate."""
 
 
-def test_haproxy_accepts_no_api_server_without_tls(openstack: Site) -> None:
+def test_haproxy_accepts_no_api_server_without_tls(any_cloud: Site) -> None:
     for node in NODES:
-        written = openstack.on(node, "cat", front.CONFIGURATION)
+        written = any_cloud.on(node, "cat", front.CONFIGURATION)
         assert plain_servers.SERVER.findall(written)
         assert not plain_servers.find(written)
 
 
-def test_no_password_where_others_could_read_it(openstack: Site) -> None:
+def test_no_password_where_others_could_read_it(any_cloud: Site) -> None:
     secrets = [
         file.read_text().strip()
-        for file in (openstack.state / "secrets").iterdir()
-        if file.name.startswith(("sql-", "identity-", "messaging-", "bmc-", "drbd-"))
+        for file in (any_cloud.state / "secrets").iterdir()
+        if file.name.startswith(("sql-", "identity-", "messaging-", "bmc-", "drbd-", "ceph-"))
     ]
     assert len(secrets) > 8
     for node in NODES:
-        seen = openstack.on(node, "cibadmin", "--query")
-        seen += openstack.on(node, "journalctl", "--no-pager", "--boot")
-        seen += openstack.on(node, "sh", "-c", "for i in 1 2 3 4 5; do ps -eo args; sleep 0.2; done")
+        seen = any_cloud.on(node, "cibadmin", "--query")
+        seen += any_cloud.on(node, "journalctl", "--no-pager", "--boot")
+        seen += any_cloud.on(node, "sh", "-c", "for i in 1 2 3 4 5; do ps -eo args; sleep 0.2; done")
         folders = ("/etc", "/var/log", "/var/lib/pacemaker", "/usr/lib/quorate")
         readable = ("-type", "f", "-perm", "-o=r", "-size", "-4M", "-exec", "cat", "{}", "+")
-        seen += openstack.on(node, "find", *folders, *readable)
+        seen += any_cloud.on(node, "find", *folders, *readable)
         assert not [secret for secret in secrets if secret in seen], f"a password can be read on {node}"
 
 
+@pytest.mark.long
 def test_a_node_needs_no_more_than_two_gibibytes(openstack: Site) -> None:
     for node in NODES:
         found = openstack.on(node, "cat", "/proc/meminfo")

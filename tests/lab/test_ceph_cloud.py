@@ -1,85 +1,120 @@
-"""The reference cloud in containers, after `quorate demo`: its first server moves between the compute nodes."""
+"""The reference cloud in containers, after `quorate demo`: its first server, its Ceph, and Tempest."""
 
+import contextlib
 import json
-import os
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from lxml import etree
 
+from quorate.cluster.loading import load
 from quorate.credentials.secrets import Secrets, new_ceph_key
 from quorate.drill.probes.block_storage import BLOCKS
 from quorate.drill.server.first import HOST
+from quorate.services import ceph
+from quorate.verify.configuration import PREFIX
 
-from .conftest import EXAMPLES, Site, await_that, lab
+from .conftest import Site, await_that
 from .test_5_total_loss import openstack
 from .test_8_cloud import _get, _written
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
+
+@contextlib.contextmanager
+def changed(site: Site, old: str, new: str) -> Iterator[None]:
+    text = site.file.read_text()
+    assert old in text
+    try:
+        site.file.write_text(text.replace(old, new))
+        yield
+    finally:
+        site.file.write_text(text)
 
 
-@pytest.fixture(scope="module")
-def cloud(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """$QUORATE_TEST_CEPH names the file of one that is up, and has its first server."""
-    if there := os.environ.get("QUORATE_TEST_CEPH"):
-        yield Site(Path(there))
-        return
-    for site in lab(tmp_path_factory.mktemp("ceph") / "cloud.yaml", EXAMPLES / "cloud-ceph.yaml"):
-        site.quorate("demo", timeout=3000)
-        yield site
+def first(reference: Site) -> dict:
+    return json.loads(openstack(reference, "server", "show", "-f", "json", "first"))
 
 
-def first(cloud: Site) -> dict:
-    return json.loads(openstack(cloud, "server", "show", "-f", "json", "first"))
-
-
-def test_a_second_apply_changes_nothing(cloud: Site) -> None:
-    assert not cloud.json("apply")["changed"]
-
-
-def test_a_server_loses_no_write_in_a_live_migration(cloud: Site) -> None:
-    server = first(cloud)
+def test_a_server_loses_no_write_in_a_live_migration(reference: Site) -> None:
+    server = first(reference)
     address = server["addresses"]["first"][-1]
-    before = _written(cloud, address)
-    openstack(cloud, "server", "migrate", "--live-migration", "--wait", "first")
-    assert first(cloud)[HOST] != server[HOST]
-    await_that(lambda: _written(cloud, address) > before, "the server writes again")
-    status = json.loads(_get(cloud, address))
+    before = _written(reference, address)
+    openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
+    assert first(reference)[HOST] != server[HOST]
+    await_that(lambda: _written(reference, address) > before, "the server writes again")
+    status = json.loads(_get(reference, address))
     assert status["failed"] == 0
-    assert {*map(int, _get(cloud, f"{address}{BLOCKS}").split())} >= {*range(before, status["written"] + 1)}
+    assert {*map(int, _get(reference, f"{address}{BLOCKS}").split())} >= {*range(before, status["written"] + 1)}
 
 
-def test_a_server_moves_in_a_cold_migration(cloud: Site) -> None:
-    host = first(cloud)[HOST]
-    openstack(cloud, "server", "migrate", "--wait", "first")
-    openstack(cloud, "server", "migration", "confirm", "first")
-    await_that(lambda: first(cloud)["status"] == "ACTIVE", "the confirmation")
-    assert first(cloud)[HOST] != host
+@pytest.mark.long
+def test_a_server_moves_in_a_cold_migration(reference: Site) -> None:
+    host = first(reference)[HOST]
+    openstack(reference, "server", "migrate", "--wait", "first")
+    openstack(reference, "server", "migration", "confirm", "first")
+    await_that(lambda: first(reference)["status"] == "ACTIVE", "the confirmation")
+    assert first(reference)[HOST] != host
 
 
-def test_a_volume_in_use_is_backed_up(cloud: Site) -> None:
-    backup = openstack(cloud, "volume", "backup", "create", "--force", "-f", "value", "-c", "id", "first")
+@pytest.mark.long
+def test_a_volume_in_use_is_backed_up(reference: Site) -> None:
+    backup = openstack(reference, "volume", "backup", "create", "--force", "-f", "value", "-c", "id", "first")
     status = ("volume", "backup", "show", "-f", "value", "-c", "status", backup)
-    await_that(lambda: openstack(cloud, *status) != "creating", "the end of the backup")
-    assert openstack(cloud, *status) == "available"
+    await_that(lambda: openstack(reference, *status) != "creating", "the end of the backup")
+    assert openstack(reference, *status) == "available"
 
 
-def test_a_wrong_key_and_a_missing_pool_are_named_before_any_change(cloud: Site) -> None:
-    secrets, text = Secrets(cloud.state / "secrets"), cloud.file.read_text()
+def test_a_wrong_key_and_a_missing_pool_are_named_before_any_change(reference: Site) -> None:
+    secrets, text = Secrets(reference.state / "secrets"), reference.file.read_text()
     key = secrets.read("ceph-glance")
     try:
         secrets.replace("ceph-glance", new_ceph_key())
-        cloud.file.write_text(text.replace("\nceph:\n", "\nceph:\n  pools: {backups: missing}\n"))
-        error = cloud.quorate("apply", status=1).stderr
+        reference.file.write_text(text.replace("\nceph:\n", "\nceph:\n  pools: {backups: missing}\n"))
+        error = reference.quorate("apply", status=1).stderr
     finally:
         secrets.replace("ceph-glance", key)
-        cloud.file.write_text(text)
+        reference.file.write_text(text)
     assert "Ceph rejects the key of client.glance" in error
     assert "Ceph has no pool missing" in error
-    assert not cloud.json("plan")
+    assert not reference.json("plan")
 
 
-def test_nova_notices_a_killed_qemu(cloud: Site) -> None:
-    cloud.on(first(cloud)[HOST], "pkill", "-KILL", "qemu-system")
-    await_that(lambda: first(cloud)["status"] == "SHUTOFF", "the state SHUTOFF", 60)
-    openstack(cloud, "server", "start", "first")
+@pytest.mark.long
+def test_unreachable_monitors_are_named_before_any_change(reference: Site) -> None:
+    with changed(reference, "10.20.0.201, 10.20.0.202, 10.20.0.203", "10.20.0.209"):
+        assert "10.20.0.209" in reference.quorate("apply", status=1).stderr
+    assert not reference.json("plan")
+
+
+def test_a_store_with_data_stays(reference: Site) -> None:
+    with changed(reference, "  image:\n", "  image: {store: {nfs: {export: '10.20.0.209:/images'}}}\n"):
+        assert "the store would change from Ceph, but it has images" in reference.quorate("apply", status=1).stderr
+    assert not reference.json("plan")
+
+
+def test_the_disk_of_a_server_is_a_clone_of_its_image(reference: Site) -> None:
+    server = first(reference)
+    rbd = ("rbd", "--conf", ceph.configuration("servers"), "--id", "nova", "--format", "json")
+    pool = load(reference.file.read_bytes(), str(reference.file)).ceph.pools["servers"]
+    disk = json.loads(reference.on(server[HOST], *rbd, "info", f"{pool}/{server['id']}_disk"))
+    assert disk["parent"]["image"] in str(server["image"])
+
+
+def test_tempest_passes_and_leaves_nothing(reference: Site, tmp_path: Path) -> None:
+    only = r"test_tokens\.TokensV3Test\.test_create_token|test_get_flavor\[|test_create_update_delete_port\["
+    junit = tmp_path / "junit.xml"
+    found = reference.json("verify", "--only", only, "--junit", str(junit))
+    assert found["passed"] >= 3
+    assert len(etree.parse(junit).findall(".//testcase")) == len(found["tests"])
+    for kind in ("project", "image", "flavor"):
+        assert PREFIX not in openstack(reference, kind, "list")
+    password = Secrets(reference.state / "secrets").read("identity-admin")
+    files = [each for each in (reference.state / "verify").rglob("*") if each.is_file()]
+    assert files
+    assert not [each for each in files if password in each.read_bytes()]
+
+
+def test_nova_notices_a_killed_qemu(reference: Site) -> None:
+    reference.on(first(reference)[HOST], "pkill", "-KILL", "qemu-system")
+    await_that(lambda: first(reference)["status"] == "SHUTOFF", "the state SHUTOFF", 60)
+    openstack(reference, "server", "start", "first")

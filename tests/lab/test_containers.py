@@ -1,4 +1,4 @@
-"""A Galera cluster in containers: what they may do to this machine, and a power cut during a schema change."""
+"""A Galera cluster in containers: what they may do to this machine, a restore, and a power cut during a schema change."""
 
 import contextlib
 from collections.abc import Iterator
@@ -10,6 +10,7 @@ from quorate.lab import Lab
 from quorate.lab.container import HIERARCHIES
 
 from .conftest import EXAMPLES, Site, await_that, lab
+from .test_5_galera import assert_deleted_data_comes_back
 
 NODES = ("ctl1", "ctl2", "ctl3")
 FORBIDDEN = {"CAP_SYS_MODULE": 16, "CAP_SYS_RAWIO": 17, "CAP_SYS_TIME": 25}
@@ -34,6 +35,10 @@ def test_a_container_can_t_change_this_machine(galera: Site) -> None:
     assert "writable" in galera.on("ctl1", "find", "/proc/sys/net/ipv4/ip_forward", *writable)
     assert "default" not in galera.on("ctl1", "ip", "route")
     assert "needs nodes with kernels" in galera.quorate("drill", "panic", "--on", "ctl1", status=1).stderr
+
+
+def test_a_dropped_table_is_restored_on_all_servers(galera: Site) -> None:
+    assert_deleted_data_comes_back(galera)
 
 
 def test_a_stale_node_doesn_t_begin_after_a_power_cut_in_a_schema_change(galera: Site) -> None:

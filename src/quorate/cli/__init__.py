@@ -15,6 +15,7 @@ explain            `explain`: what docs/findings.md says about a finding
 examples           `examples`: write example cluster files
 converge           `plan` and `apply`: show and make the changes that the cluster file requires
 status             `status`: the current state of the cluster
+verify             `verify`: run OpenStack's own tests against the cloud
 recover            `recover`: continue a service with one of two different copies of its data
 clean              `clean`: delete data that isn't in the cluster file any more
 drill              `drill`: inject a fault under load and measure the outage
@@ -41,6 +42,7 @@ drill_backups      backups for the drill of an accidental deletion
 drill_rebuilding   new nodes and their data, for the drill of a total loss
 backup_target      the place for backups that a command uses, with its credentials
 site               the cluster file with its folder, secrets, lab and hosts; the options `--file` and `--output`
+locks              locks for commands that must not run twice at once
 own_files          the folders with a site's own files for services
 clouds             clouds.yaml for OpenStack clients
 progress           progress on a terminal, or as plain lines

@@ -2,23 +2,24 @@
 
 import asyncio
 import contextlib
-import fcntl
 import json
-import os
 import sys
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from typing import Annotated
 
 import typer
 from rich.console import Console
 
 from quorate.cli import backup_settings, clouds
+from quorate.cli.locks import locked
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
 from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, steps, volume_stores
 from quorate.converge.ceph_access import ceph_steps
 from quorate.converge.compute_nodes import Result
-from quorate.errors import QuorateError, Refused
+from quorate.converge.stores import store_steps
+from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.live import faults, interpret, planned, requests, wait_until_ready
 from quorate.live.settling import settle
@@ -65,7 +66,11 @@ def plan(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None
     _warn(_failures(compute_nodes.failures))
 
 
-def apply(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None:
+def apply(
+    file: ClusterFile = DEFAULT_FILE,
+    output: Output = Format.TEXT,
+    verbose: Annotated[bool, typer.Option("--verbose", "-v", help="Print a line for each file.")] = False,
+) -> None:
     """Configure the hosts and the cluster as in the cluster file, and wait until the cluster is ready.
 
     Exit status 0: the cluster is ready. 1: a change failed, or the cluster isn't
@@ -77,7 +82,7 @@ def apply(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> Non
     site.warn()
     site.require_bmcs()
     shown = Silent() if quiet else progress()
-    outcome = converge(site.enter(), shown)
+    outcome = converge(site.enter(), shown, verbose=verbose)
     stores = [] if outcome.maintenance else asyncio.run(_verify_stores(site, shown))
     outcome.notices += stores
     exceptions = {"planned work": outcome.maintenance, "compute nodes": outcome.compute_failures, "Cinder": stores}
@@ -104,7 +109,7 @@ async def _verify_stores(site: Site, shown: Progress) -> list[str]:
         return await volume_stores.verify(hosts, site.cluster, shown)
 
 
-def converge(site: Site, shown: Progress | None = None) -> Outcome:
+def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False) -> Outcome:
     """Applies the cluster file and waits until the cluster is ready, or only planned work is missing. Raises
     QuorateError.
     """
@@ -114,7 +119,7 @@ def converge(site: Site, shown: Progress | None = None) -> Outcome:
     async def bring_about() -> Outcome:
         async with site.hosts() as hosts:
             converging = _converging(site, hosts)
-            outcome = await converging.apply(shown)
+            outcome = await converging.apply(shown, verbose=verbose)
             state = interpret(outcome.view, site.design)
             if outcome.done or faults(site.design, state):
                 with shown.phase("Wait until the cluster is ready") as say:
@@ -126,7 +131,7 @@ def converge(site: Site, shown: Progress | None = None) -> Outcome:
                 if outcome.notices:  # Pacemaker may have restarted these services in the meantime
                     outcome.notices = await converging.notices()
             outcome.maintenance = tuple(planned(site.design, state))
-            of_compute_nodes = await _compute_nodes(site, hosts).apply(shown)
+            of_compute_nodes = await _compute_nodes(site, hosts).apply(shown, verbose=verbose)
             outcome.done += of_compute_nodes.done
             outcome.notices += of_compute_nodes.notices
             outcome.compute_failures = of_compute_nodes.failures
@@ -141,7 +146,7 @@ def converge(site: Site, shown: Progress | None = None) -> Outcome:
 def _converging(site: Site, hosts: Hosts) -> Converging:
     # The inspection also collects the state that `live` needs. So a run without changes needs no second one.
     all_steps = steps(site.design, site.secret)
-    all_steps = (*all_steps, *ceph_steps(site.cluster, all_steps, site.secret))
+    all_steps = (*all_steps, *ceph_steps(site.cluster, all_steps, site.secret), *store_steps(site.cluster, all_steps))
     return Converging(site.cluster, site.design, all_steps, hosts, also=requests(site.design))
 
 
@@ -156,24 +161,9 @@ def _failures(errors: Mapping[str, QuorateError]) -> list[str]:
     ]
 
 
-@contextlib.contextmanager
-def only_one(site: Site) -> Iterator[None]:
-    """Locks the cluster against concurrent changes. The lock ends with the process. Raises Refused."""
-    site.folder.mkdir(mode=0o700, exist_ok=True)
-    with (site.folder / "apply.lock").open("a+") as lock:
-        try:
-            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            lock.seek(0)
-            raise Refused(
-                f"another `quorate apply` or `keys rotate` is running (process {lock.read().strip() or 'unknown'})",
-                where=str(site.path),
-                todo="Wait until it ends, or stop it. Then run this command again.",
-            ) from None
-        lock.truncate(0)
-        lock.write(str(os.getpid()))
-        lock.flush()
-        yield
+def only_one(site: Site) -> contextlib.AbstractContextManager[None]:
+    """Locks the cluster against concurrent changes. Raises Refused."""
+    return locked(site, "apply.lock", "`quorate apply` or `keys rotate`")
 
 
 def _warn(notices: Sequence[str]) -> None:

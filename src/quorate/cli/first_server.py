@@ -29,19 +29,30 @@ def prepare(site: Site) -> System:
 
 def create(site: Site, system: System) -> FirstServer:
     """Creates the server, or what is missing of it. Call it in the lab's network. Raises QuorateError."""
-    name, block_storage = _provider_network(site), site.cluster.services.block_storage
-    gateway = next(each.client for each in site.lab.spec.networks if each.name == name)
+    network, block_storage = _outside(site, _provider_network(site)), site.cluster.services.block_storage
     with_volume = bool(block_storage and block_storage.store)
 
     async def run() -> FirstServer:
         apis = {each: site.design.services[each] for each in APIS if each in site.design.services}
         password = site.secrets.read(ADMIN_SECRET).decode()
         async with cloud.connected(apis, password, site.authority.ca, progress()) as connected:
-            return await first.create(connected, system, Outside(name, gateway), with_volume=with_volume)
+            return await first.create(connected, system, network, with_volume=with_volume)
 
     server = asyncio.run(run())
     _file(site).write_text(json.dumps(dataclasses.asdict(server)))
     return server
+
+
+def outside(site: Site) -> Outside | None:
+    """The first provider network with the lab's gateway; None without a lab, or without such a network."""
+    service = site.cluster.services.network
+    if service is None or not service.provider_networks or not site.lab.exists():
+        return None
+    return _outside(site, _provider_network(site))
+
+
+def _outside(site: Site, name: str) -> Outside:
+    return Outside(name, next(each.client for each in site.lab.spec.networks if each.name == name))
 
 
 def _provider_network(site: Site) -> str:

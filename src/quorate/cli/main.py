@@ -24,6 +24,7 @@ MODULES = {
     "plan": "converge",
     "apply": "converge",
     "status": "status",
+    "verify": "verify",
     "recover": "recover",
     "clean": "clean",
     "drill": "drill",

@@ -13,6 +13,7 @@ SUMMARIES = {
     "plan": "Show the changes that `apply` would make. Changes nothing.",
     "apply": "Configure the hosts and the cluster as in the cluster file, and wait until the cluster is ready.",
     "status": "Show nodes, quorum, links, fencing, services, replication and failures.",
+    "verify": "Run OpenStack's own tests (Tempest) against the cloud, and delete what they have created.",
     "recover": (
         "Continue with one copy of a service's data, after a split brain or the final loss of the last active node."
     ),

@@ -15,6 +15,9 @@ obstacles     checks the hosts for such problems before anything is changed
 
 users         owners of replicated data, with the same numbers on all hosts of a volume
 packages      Debian packages, installed without starting services
+summary       one line of progress for the short steps of a host
+failed_starts resources that couldn't start, as the cause of a failed step
+stores        refuses a switch to or from Ceph that would leave data behind
 ceph_access   the keys and pools of Ceph, verified before a service gets them
 files         configuration files and secrets
 keys          key repositories of Identity

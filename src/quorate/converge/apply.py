@@ -5,6 +5,7 @@ differences needs one inspection.
 """
 
 import asyncio
+import contextlib
 import textwrap
 import time
 from collections.abc import Mapping, Sequence
@@ -14,6 +15,7 @@ from quorate.cluster.model import Cluster
 from quorate.converge import (
     departed,
     departed_compute_nodes,
+    failed_starts,
     migrations,
     moving,
     obstacles,
@@ -25,12 +27,16 @@ from quorate.converge import (
 from quorate.converge.files import in_transfers
 from quorate.converge.obstacle import Obstructed
 from quorate.converge.step import Change, Phase, Planned, Step, View
+from quorate.converge.summary import by_host
 from quorate.design.model import Design
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
 from quorate.progress import Progress, Say
+
+NEED_SERVICES = (Phase.SCHEMAS, Phase.MIGRATIONS, Phase.IDENTITY, Phase.CATALOGUE)
+"""Phases whose steps use services that Pacemaker has just started."""
 
 
 class StepFailed(QuorateError):
@@ -46,6 +52,10 @@ class StepFailed(QuorateError):
             means=error.means or "`apply` stopped there. Completed steps stay in place.",
             todo=error.todo or "Solve the problem, then run `quorate apply` again. It continues from here.",
         )
+
+
+class _Stopped(Exception):
+    """Ends the steps of a host, because a step has failed there or elsewhere."""
 
 
 class HostsFailed(HostError):
@@ -146,8 +156,8 @@ class Converging:
         """The changes that are left to an operator, according to a new inspection. Raises HostError."""
         return self._notices(await self.inspect())
 
-    async def apply(self, progress: Progress) -> Outcome:
-        """Makes all changes that are due.
+    async def apply(self, progress: Progress, *, verbose: bool = False) -> Outcome:
+        """Makes all changes that are due. With `verbose` it reports each file.
 
         Raises:
             HostError, Obstructed: before the first change, or later if a problem was hidden until then.
@@ -175,32 +185,43 @@ class Converging:
             if not (due := plan.differing(self.steps, outcome.view, phase)):
                 continue
             with progress.phase(phase.value) as say:
-                await self._do(due, outcome, say)
+                try:
+                    await self._do(due, outcome, say, verbose)
+                except StepFailed as failed:
+                    raise await self._cause(phase) or failed from None
             fresh = False
         outcome.notices = self._notices(outcome.view)
         return outcome
 
-    async def _do(self, due: Sequence[Planned], outcome: Outcome, say: Say) -> None:
+    async def _cause(self, phase: Phase) -> HostError | None:
+        """The resource whose failed start explains a failed step of this phase."""
+        if phase in NEED_SERVICES:
+            with contextlib.suppress(HostError):
+                return await failed_starts.explain(self._design, self._hosts, await self.inspect())
+        return None
+
+    async def _do(self, due: Sequence[Planned], outcome: Outcome, say: Say, verbose: bool) -> None:
         """Runs the steps of one phase: all hosts in parallel, each in order, then the steps of the whole cluster."""
         failures: list[tuple[Change, QuorateError]] = []
 
         async def in_order(row: Sequence[Planned]) -> None:
-            for change, steps in in_transfers(row):
-                if failures:
-                    return
-                try:
-                    seconds = await run(change, self._hosts, outcome.view, say)
-                except QuorateError as error:
-                    failures.append((change, error))
-                    return
-                outcome.done += [(planned, seconds / len(steps)) for planned in steps]
+            with contextlib.suppress(_Stopped), by_host(row, say, verbose=verbose) as details:
+                for change, steps in in_transfers(row):
+                    if failures:
+                        raise _Stopped
+                    try:
+                        seconds = await run(change, self._hosts, outcome.view, details)
+                    except QuorateError as error:
+                        failures.append((change, error))
+                        raise _Stopped from None
+                    outcome.done += [(planned, seconds / len(steps)) for planned in steps]
 
-        by_host: dict[str, list[Planned]] = {}
+        rows: dict[str, list[Planned]] = {}
         for planned in due:
             if planned.step.host:
-                by_host.setdefault(planned.step.host, []).append(planned)
+                rows.setdefault(planned.step.host, []).append(planned)
         async with asyncio.TaskGroup() as group:
-            for row in by_host.values():
+            for row in rows.values():
                 group.create_task(in_order(row))
         await in_order([planned for planned in due if planned.step.host is None])
         if failures:

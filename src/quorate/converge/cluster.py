@@ -9,10 +9,10 @@ from lxml import etree
 
 from quorate.converge import marks, staging
 from quorate.converge.step import Phase, View
-from quorate.design import cib
+from quorate.design import cib, corosync
 from quorate.design.model import Design
 from quorate.design.successors import with_successors
-from quorate.errors import HostError
+from quorate.errors import HostError, Refused
 from quorate.hosts import CommandFailed, Host, Hosts, pacemaker
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.idle import wait_until_idle
@@ -20,6 +20,7 @@ from quorate.hosts.inspection import inspect_hosts
 from quorate.hosts.pacemaker import COROSYNC, DAEMONS, PACEMAKER
 from quorate.hosts.waiting import Patience
 from quorate.progress import Say
+from quorate.services import front
 
 PACKAGE = "pacemaker"
 CIB_FILE = "/var/lib/pacemaker/cib/cib.xml"
@@ -29,6 +30,8 @@ IDLE_TIMEOUT = 300.0
 CRM_DIFF_DIFFERS = 1
 APPLY_PATCH = ("cibadmin", "--patch", "--xml-pipe")
 FOLDER = "/run/quorate"
+VALIDATORS = {corosync.PATH: ("corosync", "-t"), front.CONFIGURATION: front.VALIDATOR}
+"""By file: the command that tests it, and starts nothing."""
 
 Element = etree._Element
 
@@ -73,6 +76,8 @@ class StartDaemons:
     """Starts Corosync and Pacemaker on one host."""
 
     host: str
+    validators: tuple[tuple[str, ...], ...] = ()
+    """Commands that test the host's configuration first."""
     phase: ClassVar[Phase] = Phase.START
     title: ClassVar[str] = "start Corosync and Pacemaker"
 
@@ -87,8 +92,16 @@ class StartDaemons:
         return f"not running: {', '.join(down)}" if down else None
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
-        """Starts both. systemd waits until Corosync is ready."""
+        """Starts both. systemd waits until Corosync is ready. Raises Refused if a program rejects its settings."""
         host = await hosts.host(self.host)
+        for command in self.validators:
+            if (tested := await host.run(*command, check=False)).status:
+                raise Refused(
+                    f"{command[0]} rejects its configuration:\n{(tested.stderr or tested.stdout).strip()}",
+                    where=self.host,
+                    means="The cluster wasn't started on this host.",
+                    todo="Correct the setting that the message names, and run `quorate apply` again.",
+                )
         await host.run("systemctl", "start", "--", *DAEMONS, timeout=START_TIMEOUT)
 
 

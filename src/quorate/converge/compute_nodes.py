@@ -23,6 +23,8 @@ from quorate.converge.obstacle import Obstructed
 from quorate.converge.packages import InstallPackages, InstallPython
 from quorate.converge.plan import differing, foreseen
 from quorate.converge.step import Change, Phase, Planned, Step, View
+from quorate.converge.stores import store_steps
+from quorate.converge.summary import by_host
 from quorate.converge.units import SetUnits, StartUnits
 from quorate.design.model import Design, HostDesign
 from quorate.errors import HostError, QuorateError
@@ -122,7 +124,10 @@ class ComputeNodes:
     def __init__(self, cluster: Cluster, design: Design, secret: Callable[[str], bytes], hosts: Hosts) -> None:
         self._cluster, self._design, self._hosts = cluster, design, hosts
         self._steps = {name: steps(host, secret) for name, host in design.compute_hosts.items()}
-        self._steps = {name: (*own, *ceph_steps(cluster, own, secret)) for name, own in self._steps.items()}
+        self._steps = {
+            name: (*own, *ceph_steps(cluster, own, secret), *store_steps(cluster, own))
+            for name, own in self._steps.items()
+        }
         self._requests = {
             name: obstacles.links(cluster, host) | hypervisors.REQUEST for name, host in cluster.compute_nodes.items()
         }
@@ -147,7 +152,7 @@ class ComputeNodes:
                 planned.append(Planned(step, why))
         return Result([(each, 0.0) for each in planned], failures, sorted(notices))
 
-    async def apply(self, progress: Progress) -> Result:
+    async def apply(self, progress: Progress, *, verbose: bool = False) -> Result:
         """Makes all changes that are due. Raises nothing for a compute node that fails: it is in the result."""
         result = Result()
         if not self._steps:
@@ -159,8 +164,9 @@ class ComputeNodes:
                 result.notices += hypervisors.notices(state)
                 for phase in Phase:
                     if due := differing(self._steps[name], {name: state}, phase):
-                        for change, steps in in_transfers(due):
-                            await self._do(change, steps, {name: state}, result, say)
+                        with by_host(due, say, verbose=verbose) as details:
+                            for change, steps in in_transfers(due):
+                                await self._do(change, steps, {name: state}, result, details)
                         state = await self._inspect(name, changed=True)
 
             result.failures = await self._each(one)

@@ -16,7 +16,7 @@ from quorate.hosts.facts import HostState, Request
 from quorate.services import front, own_settings
 from quorate.services.parts import Clone, Secret, ServiceDesign
 
-RELOADED = {front.UNIT: ("haproxy", "-c", "-f", front.CONFIGURATION)}
+RELOADED = {front.UNIT: front.VALIDATOR}
 """Units of Pacemaker that can reload their files, with the command that validates them."""
 
 

@@ -24,6 +24,7 @@ from quorate.converge import (
 )
 from quorate.converge.agents import ExchangeAgents
 from quorate.converge.cluster import (
+    VALIDATORS,
     Configure,
     ReloadCorosync,
     RetryVolume,
@@ -145,7 +146,7 @@ def _host_steps(design: Design, host: HostDesign, secret: Callable[[str], bytes]
         yield CreateMetadata(host.name, volume)
     if own:
         yield Adjust(host.name, own)
-    yield StartDaemons(host.name)
+    yield StartDaemons(host.name, tuple(filter(None, (VALIDATORS.get(file.path) for file in host.files))))
 
 
 def requests(cluster: Cluster, all_steps: Iterable[Step]) -> dict[str, Request]:

@@ -65,6 +65,7 @@ UNIT = "haproxy.service"
 
 CONFIGURATION = "/etc/quorate/haproxy.cfg"
 """Not Debian's path: that is a conffile, and a package upgrade would ask what to do with our changes."""
+VALIDATOR = ("haproxy", "-c", "-f", CONFIGURATION)
 CERTIFICATE = "/etc/quorate/tls/front.pem"
 INTERNAL_CA = "/etc/quorate/tls/internal-ca.pem"
 """The CA of MariaDB and the API servers."""

@@ -44,6 +44,7 @@ from quorate.services.volume_placement import placement
 
 NAME = "image"
 PORT = 9292
+CONFIG = "/etc/glance/glance-api.conf"
 MOUNT = "/var/lib/quorate/image"
 """The mount point of a file system store. The folder itself belongs to root, so Glance can't write there unmounted."""
 ENTRY = "/usr/lib/quorate/image_api.py"
@@ -197,7 +198,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
     return Service(
         name=NAME,
         project="glance",
-        config="/etc/glance/glance-api.conf",
+        config=CONFIG,
         own=OWN,
         settings=settings(image, cluster),
         programs=(api,),

@@ -40,18 +40,18 @@ def _case(suite: etree._Element, report: Report) -> None:
     case = etree.SubElement(
         suite,
         "testcase",
-        classname=_clean(".".join(word for word in ("quorate", report.cluster, report.fault) if word)),
-        name=_clean(f"{name} ({report.run})" if report.run else name),
+        classname=in_xml(".".join(word for word in ("quorate", report.cluster, report.fault) if word)),
+        name=in_xml(f"{name} ({report.run})" if report.run else name),
         time=f"{report.seconds:.3f}",
     )
     if report.injected is not None:
         case.set("timestamp", datetime.fromtimestamp(report.injected, UTC).isoformat(timespec="seconds"))
     if element := _ELEMENTS.get(report.result):
         sentences = report.broken or [report.why or str(report.result)]
-        wrong = etree.SubElement(case, element, message=_clean(sentences[0]))
+        wrong = etree.SubElement(case, element, message=in_xml(sentences[0]))
         if element != "skipped":
             wrong.set("type", str(report.result))
-        wrong.text = _clean("\n".join(f"{sentence}." for sentence in sentences))
+        wrong.text = in_xml("\n".join(f"{sentence}." for sentence in sentences))
     if report.services:
         out = etree.SubElement(case, "system-out")
         lines = (
@@ -59,7 +59,7 @@ def _case(suite: etree._Element, report: Report) -> None:
             f"{'kept' if part.kept else 'broken'}"
             for name, part in report.services.items()
         )
-        out.text = _clean("\n".join(lines))
+        out.text = in_xml("\n".join(lines))
 
 
 def _name(report: Report) -> str:
@@ -76,6 +76,6 @@ def _ledger(part: Service) -> str:
     return f"failed {failed([part])}; lost {part.lost}; duplicated {part.duplicated}; out of order {part.disordered}; "
 
 
-def _clean(text: str) -> str:
+def in_xml(text: str) -> str:
     """Replaces characters that XML 1.0 doesn't allow."""
     return _NOT_IN_XML.sub("\ufffd", text)

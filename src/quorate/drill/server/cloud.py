@@ -169,16 +169,20 @@ class Cloud:
 
 @contextlib.asynccontextmanager
 async def connected(
-    services: Mapping[str, ServiceDesign], password: str, authority: Path, progress: Progress
+    services: Mapping[str, ServiceDesign],
+    password: str,
+    authority: Path,
+    progress: Progress,
+    means: str = "The first server isn't complete.",
 ) -> AsyncIterator[Cloud]:
-    """A cloud, for the block. Requests that fail for good raise HostError."""
+    """A cloud, for the block. Requests that fail for good raise HostError, with `means` as the consequence."""
     cloud = Cloud(services, password, authority, progress)
     try:
         yield cloud
     except Failed as failed:
         raise HostError(
             failed.detail,
-            means="The first server isn't complete.",
+            means=means,
             todo="`quorate status` shows the state of the cluster. Run the same command again: it continues from here.",
         ) from failed
     finally:

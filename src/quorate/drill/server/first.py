@@ -117,7 +117,7 @@ async def _flavor(cloud: Cloud, system: System) -> str:
 
 async def _network(cloud: Cloud, outside: Outside) -> tuple[str, str]:
     """The server's port with its floating IP. Returns the port's ID and the IP."""
-    external = await _external_network(cloud, outside)
+    external = await external_network(cloud, outside)
     network = await _neutron(cloud, "network", {"name": NAME})
     subnet = {"name": NAME, "network_id": network["id"], "ip_version": 4, "cidr": SUBNET}
     subnet = await _neutron(cloud, "subnet", subnet, "network_id")
@@ -140,9 +140,14 @@ async def _network(cloud: Cloud, outside: Outside) -> tuple[str, str]:
     return str(port["id"]), str(floating["floating_ip_address"])
 
 
-async def _external_network(cloud: Cloud, outside: Outside) -> Object:
+async def find_external_network(cloud: Cloud) -> Object | None:
+    """An external network of the cloud."""
+    return await cloud.find("network", "/v2.0/networks?router:external=true", "network")
+
+
+async def external_network(cloud: Cloud, outside: Outside) -> Object:
     """The external network of the cloud, which other servers can use, too."""
-    network = await cloud.find("network", "/v2.0/networks?router:external=true", "network")
+    network = await find_external_network(cloud)
     network = network or await _neutron(
         cloud,
         "network",

@@ -27,8 +27,8 @@ from quorate.lab.command import run, run_long
 from quorate.lab.image import SUITE
 
 PACKAGES = ("busybox-static", "linux-image-cloud-amd64")
-MODULES = ("virtio_net", "virtio_blk", "ata_piix", "sr_mod", "isofs")
-"""For the network, the volume, and the config drive, which is a CD."""
+MODULES = ("virtio_net", "virtio_blk", "ata_piix", "sr_mod", "isofs", "button", "evdev")
+"""For the network, the volume, the config drive, which is a CD, and the power button."""
 FILES = {
     "init.sh": "init",
     "lease.sh": "lease.sh",

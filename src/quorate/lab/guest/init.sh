@@ -9,6 +9,13 @@ mount -t devtmpfs dev /dev
 exec </dev/console >/dev/console 2>&1
 for module in /modules/*; do insmod "$module"; done
 
+# Nova waits for minutes if a server ignores its power button.
+for device in /sys/class/input/event*; do
+    if [ "$(cat "$device/device/name")" = "Power Button" ]; then
+        (dd if="/dev/input/${device##*/}" of=/dev/null bs=24 count=1 && poweroff -f) &
+    fi
+done
+
 # The config drive has the server's data, so no metadata server is needed.
 if mount -t iso9660 -o ro /dev/sr0 /config; then
     hostname "$(sed 's/.*"hostname": "\([^"]*\)".*/\1/' /config/openstack/latest/meta_data.json)"

@@ -1,0 +1,49 @@
+"""Resources that Pacemaker couldn't start anywhere. A step that needs one would fail with a misleading error."""
+
+import contextlib
+
+from quorate.converge.step import View
+from quorate.design.model import Design
+from quorate.errors import HostError
+from quorate.hosts import Hosts, pacemaker
+from quorate.hosts.pacemaker import ClusterStatus, Failure
+from quorate.services.parts import Clone, Primitive
+
+START = "_start_0"
+LINES = 12
+
+
+def find(status: ClusterStatus) -> Failure | None:
+    """The first failed start of a resource that now runs nowhere."""
+    running = {each.id for each in status.instances if each.node and not each.failed}
+    starts = (each for each in status.failures if each.operation.endswith(START))
+    return next((each for each in starts if each.operation.removesuffix(START) not in running), None)
+
+
+async def explain(design: Design, hosts: Hosts, view: View) -> HostError | None:
+    """The error of such a resource, with the last lines of its program; None if there is none."""
+    status = pacemaker.quorate_status(view)
+    if status is None or (failure := find(status)) is None:
+        return None
+    resource, lines = failure.operation.removesuffix(START), ""
+    if unit := _unit(design, resource):
+        with contextlib.suppress(HostError):
+            journal = ("journalctl", "--boot", "--output=cat", f"--lines={LINES}", f"--unit={unit}")
+            lines = (await (await hosts.host(failure.node)).run(*journal)).stdout
+    return HostError(
+        f"{resource} can't start: {failure.reason}" + "".join(f"\n    {line}" for line in lines.splitlines()),
+        where=failure.node,
+        means="It runs on no node, and `apply` can't continue without it.",
+        todo=f"Solve the problem (`journalctl -u {unit or 'pacemaker'}` on {failure.node}). Then run "
+        f"`crm_resource --cleanup --resource {resource}` there, and `quorate apply` again.",
+    )
+
+
+def _unit(design: Design, resource: str) -> str | None:
+    """The systemd unit of a resource, if it has one."""
+    for each in design.resources:
+        primitive = each.primitive if isinstance(each, Clone) else each
+        if isinstance(primitive, Primitive) and primitive.id == resource:
+            kind, _, name = primitive.agent.partition(":")
+            return name if kind == "systemd" else primitive.parameters.get("unit")
+    return None
