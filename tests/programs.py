@@ -23,6 +23,7 @@ PACKAGES = {
     "busybox": "busybox-static",
     "chromium": "chromium",
     "cibadmin": "pacemaker-cli-utils",
+    "corosync": "corosync",
     "crm_simulate": "pacemaker-cli-utils",
     "crm_verify": "pacemaker-cli-utils",
     "drbdadm": "drbd-utils",

@@ -64,12 +64,3 @@ def test_a_service_that_fails_on_a_node_comes_back_by_itself(openstack: Site, fa
 def test_a_full_stop_of_all_nodes_at_once(openstack: Site) -> None:
     report = _drill(openstack, "power-loss", "--on", "ctl3,ctl1,ctl2")
     assert report["nodes"] == ["ctl3", "ctl1", "ctl2"]
-
-
-def test_what_can_not_be_broken_is_refused(any_cloud: Site) -> None:
-    said = any_cloud.quorate("drill", "kill", "--on", "ctl1", status=2).stderr
-    assert "a service on a node" in said
-    assert (
-        "Did you mean `active:identity`?"
-        in any_cloud.quorate("drill", "kill", "--on", "active:identty", status=2).stderr
-    )

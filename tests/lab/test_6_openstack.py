@@ -75,6 +75,15 @@ def test_a_second_apply_changes_nothing_and_is_quick(any_cloud: Site) -> None:
     assert_quick_without_changes(any_cloud)
 
 
+def test_what_can_not_be_broken_is_refused(any_cloud: Site) -> None:
+    said = any_cloud.quorate("drill", "kill", "--on", "ctl1", status=2).stderr
+    assert "a service on a node" in said
+    assert (
+        "Did you mean `active:identity`?"
+        in any_cloud.quorate("drill", "kill", "--on", "active:identty", status=2).stderr
+    )
+
+
 def test_nothing_listens_that_the_design_does_not_list(any_cloud: Site) -> None:
     design = work_out(load(any_cloud.file.read_bytes(), str(any_cloud.file)))
     for name, host in design.hosts.items():
@@ -116,7 +125,8 @@ def test_the_ports_are_open_and_encrypted_as_documented(any_cloud: Site) -> None
     for listener in design.hosts["ctl1"].listeners:
         if listener.protocol == "tcp" and listener.address.startswith("10.20.0."):
             port = port_of(listener)
-            kind = "closed" if port.reach is Reach.CLUSTER else "TLS" if table[port] == "TLS" else "open"
+            is_encrypted = port.number == 3306 or table.get(port) == "TLS"  # the table has no ports of Galera
+            kind = "closed" if port.reach in (Reach.CLUSTER, Reach.CLOUD) else "TLS" if is_encrypted else "open"
             expected[f"{listener.address}:{listener.port}"] = kind
     argv = [str(QUORATE), "lab", "run", "--file", str(any_cloud.file), "--", sys.executable, "-c", CONNECT]
     argv += [str(any_cloud.state / "tls/ca.pem"), str(any_cloud.state / "tls-internal/ca.pem"), *expected]
@@ -124,8 +134,10 @@ def test_the_ports_are_open_and_encrypted_as_documented(any_cloud: Site) -> None
     assert json.loads(found.stdout) == expected
     closed = [place for place, kind in expected.items() if kind == "closed"]
     assert closed
+    listening = any_cloud.on("ctl1", "ss", "-ltn")  # Galera has ports that are open only during a transfer
     code = "import socket, sys; [socket.create_connection(each.split(':'), 5).close() for each in sys.argv[1:]]"
-    any_cloud.on("ctl2", "python3", "-c", code, *closed)
+    idle = [each for each in closed if each.endswith((":4444", ":4568")) and each not in listening]
+    any_cloud.on("ctl2", "python3", "-c", code, *(each for each in closed if each not in idle))
 
     apis = [
         each for each in design.hosts["ctl1"].listeners if each.process == "uwsgi-core" and each.reach is not Reach.HOST

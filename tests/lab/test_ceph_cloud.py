@@ -114,6 +114,24 @@ def test_tempest_passes_and_leaves_nothing(reference: Site, tmp_path: Path) -> N
     assert not [each for each in files if password in each.read_bytes()]
 
 
+@pytest.mark.long
+def test_only_an_empty_compute_node_gets_its_lost_identity_back(reference: Site) -> None:
+    used, file = first(reference)[HOST], "/var/lib/nova/compute_id"
+    (empty,) = {"cmp1", "cmp2"} - {used}
+    identity = reference.on(empty, "cat", file)
+    for node in (used, empty):
+        reference.on(node, "mv", file, "/root/compute_id")
+        reference.on(node, "systemctl", "restart", "nova-compute")
+    try:
+        await_that(lambda: reference.on(empty, "cat", file, check=False) == identity, "the old identity")
+        log = ("journalctl", "--unit=nova-compute", "--since=-5min")
+        await_that(lambda: "Evacuate or delete its servers" in reference.on(used, *log), "the refusal")
+        assert "No such file" in reference.on(used, "cat", file, check=False)
+    finally:
+        reference.on(used, "mv", "/root/compute_id", file)
+    reference.await_ready()
+
+
 def test_nova_notices_a_killed_qemu(reference: Site) -> None:
     reference.on(first(reference)[HOST], "pkill", "-KILL", "qemu-system")
     await_that(lambda: first(reference)["status"] == "SHUTOFF", "the state SHUTOFF", 60)

@@ -1,4 +1,4 @@
-"""A Galera cluster in containers: what they may do to this machine, a restore, and a power cut during a schema change."""
+"""A Galera cluster in containers: their limits, a restore, and a power cut during a schema change."""
 
 import contextlib
 from collections.abc import Iterator

@@ -100,7 +100,7 @@ class StartDaemons:
                     f"{command[0]} rejects its configuration:\n{(tested.stderr or tested.stdout).strip()}",
                     where=self.host,
                     means="The cluster wasn't started on this host.",
-                    todo="Correct the setting that the message names, and run `quorate apply` again.",
+                    todo=f"`journalctl -t {command[0]}` may have more. Correct it, and run `quorate apply` again.",
                 )
         await host.run("systemctl", "start", "--", *DAEMONS, timeout=START_TIMEOUT)
 

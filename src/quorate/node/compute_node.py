@@ -51,4 +51,5 @@ def connection(self: Any) -> Any:
 report.SchedulerReportClient = placement
 host.get_connection = connection
 import_module("neutron_retries").install()
+import_module("compute_identity").install()
 sys.exit(command.main())

@@ -97,6 +97,7 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         *migration.files(host, LIBVIRT, cluster),
         messaging.FAILOVER,
         compute.neutron_retries((COMPUTE,)),
+        File(f"{database_plugin.FOLDER}/compute_identity.py", (node.source("compute_identity"),), restarts=(COMPUTE,)),
         File(PROGRAM, (node.source("compute_node"),), mode=0o755, restarts=(COMPUTE,)),
         File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),
