@@ -39,6 +39,7 @@ neutron_retries lets Nova repeat requests that Neutron answers with 503
 guest_resolvers keeps Neutron from giving servers a loopback address as their resolver
 lost_builds     gives servers whose creation was interrupted the state ERROR
 compute_node    nova-compute, which waits until Placement and Identity have a server
+snapshot_locations lets Nova register a snapshot that it has cloned within Ceph
 compute_identity gives a reinstalled compute node its UUID back
 hang_timer      ends a conductor, scheduler or engine that hangs
 watchdog        ends suspended processes of OVN, Open vSwitch and the hypervisor

@@ -50,6 +50,6 @@ def connection(self: Any) -> Any:
 
 report.SchedulerReportClient = placement
 host.get_connection = connection
-import_module("neutron_retries").install()
-import_module("compute_identity").install()
+for patch in ("neutron_retries", "compute_identity", "snapshot_locations"):
+    import_module(patch).install()
 sys.exit(command.main())

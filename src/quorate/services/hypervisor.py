@@ -40,6 +40,8 @@ LIBVIRT = "libvirtd.service"
 COMPUTE = "nova-compute.service"
 PROGRAM = "/usr/lib/quorate/compute_node.py"
 """nova-compute, which waits for the controllers."""
+PATCHES = ("compute_identity", "snapshot_locations")
+"""Modules of `quorate.node` that only this program imports."""
 METADATA = "neutron-ovn-metadata-agent.service"
 UNITS = (
     *migration.UNITS,
@@ -97,7 +99,7 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         *migration.files(host, LIBVIRT, cluster),
         messaging.FAILOVER,
         compute.neutron_retries((COMPUTE,)),
-        File(f"{database_plugin.FOLDER}/compute_identity.py", (node.source("compute_identity"),), restarts=(COMPUTE,)),
+        *(File(f"{database_plugin.FOLDER}/{name}.py", (node.source(name),), restarts=(COMPUTE,)) for name in PATCHES),
         File(PROGRAM, (node.source("compute_node"),), mode=0o755, restarts=(COMPUTE,)),
         File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),

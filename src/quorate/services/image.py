@@ -229,6 +229,8 @@ def settings(image: Image, cluster: Cluster) -> Settings:
             "enabled_import_methods": "[glance-direct,web-download]" if on_mount else "[]",
             # Nova and Cinder clone from there. Users can read it, too, but have no key, and can't change it.
             **({"show_image_direct_url": Default("true")} if in_ceph else {}),
+            # Glance would read each snapshot that Nova has cloned, and it couldn't be deleted meanwhile.
+            **({"do_secure_hash": Default("false")} if in_ceph else {}),
         },
         "glance_store": {"default_backend": "main"},
         "main": {**(where if on_mount else {}), **own},

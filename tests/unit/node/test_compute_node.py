@@ -35,8 +35,8 @@ def run(folder: Path, answers: str) -> subprocess.CompletedProcess[str]:
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(content)
         (folder / path.partition("/")[0] / "__init__.py").touch()  # otherwise one that is installed comes first
-    (folder / "neutron_retries.py").write_text("def install():\n    pass\n")
-    (folder / "compute_identity.py").write_text("def install():\n    pass\n")
+    for patch in ("neutron_retries", "compute_identity", "snapshot_locations"):
+        (folder / f"{patch}.py").write_text("def install():\n    pass\n")
     text = node.source("compute_node")
     assert "\nINTERVAL = 5\n" in text
     (folder / "entry.py").write_text(text.replace("\nINTERVAL = 5\n", "\nINTERVAL = 0\n"))

@@ -34,7 +34,7 @@ def installed(site: Site, host: HostDesign, root: Path) -> dict[str, Path]:
 VALIDATORS = {
     front.CONFIGURATION: ("haproxy", "-c", "-f", "{}"),
     corosync.PATH: ("corosync", "-f", "-t", "-c", "{}"),
-    "/etc/drbd.d/*.res": ("/usr/lib/drbd/drbdadm-84", "--config-file", "{}", "dump"),
+    "/etc/drbd.d/*.res": ("/usr/lib/drbd/drbdadm-84", "--config-file", "{}", "sh-nop"),
     "/etc/mysql/*/*.cnf": ("mariadbd", "--defaults-file={}", "--user=root", "--help", "--verbose"),
     "/etc/quorate/firewall.nft": ("nft", "--check", "--file", "{}"),
     "/etc/quorate/migration/sshd_config": ("/usr/sbin/sshd", "-t", "-f", "{}"),
