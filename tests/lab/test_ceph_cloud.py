@@ -115,6 +115,21 @@ def test_tempest_passes_and_leaves_nothing(reference: Site, tmp_path: Path) -> N
 
 
 @pytest.mark.long
+@pytest.mark.parametrize(
+    "test",
+    [
+        "ImagesOneServerTestJSON.test_create_delete_image",
+        "ServerActionsTestOtherB.test_shelve_unshelve_server",
+        "ServerActionsTestJSON.test_resize_server_confirm",
+        "ServerActionsTestOtherA.test_rebuild_server_in_stop_state",
+        "LiveMigrationTest.test_volume_backed_live_migration",
+    ],
+)
+def test_servers_are_copied_and_moved(reference: Site, test: str) -> None:
+    assert reference.json("verify", "--only", rf"\.{test}\[")["passed"] == 1
+
+
+@pytest.mark.long
 def test_only_an_empty_compute_node_gets_its_lost_identity_back(reference: Site) -> None:
     used, file = first(reference)[HOST], "/var/lib/nova/compute_id"
     (empty,) = {"cmp1", "cmp2"} - {used}
@@ -136,3 +151,16 @@ def test_nova_notices_a_killed_qemu(reference: Site) -> None:
     reference.on(first(reference)[HOST], "pkill", "-KILL", "qemu-system")
     await_that(lambda: first(reference)["status"] == "SHUTOFF", "the state SHUTOFF", 60)
     openstack(reference, "server", "start", "first")
+
+
+@pytest.mark.long
+@pytest.mark.timeout(3600)
+def test_local_disks_move_with_their_server(reference: Site) -> None:
+    """It deletes the first server, so it is the last one."""
+    with changed(reference, "  compute:", "  compute: {disks: local}"):
+        assert "from Ceph, but it has servers: 1" in reference.quorate("apply", status=1).stderr
+        openstack(reference, "server", "delete", "--wait", "first")
+        reference.quorate("apply")
+        only = r"\.LiveMigrationTest\.test_live_block_migration\[|\.MigrationsAdminTest\.test_cold_migration\["
+        assert reference.json("verify", "--only", only)["passed"] == 2
+    reference.quorate("apply")
