@@ -87,14 +87,14 @@ def test_unreachable_monitors_are_named_before_any_change(reference: Site) -> No
 
 
 def test_a_store_with_data_stays(reference: Site) -> None:
-    with changed(reference, "  image:\n", "  image: {store: {nfs: {export: '10.20.0.209:/images'}}}\n"):
+    with changed(reference, "  image:\n", "  image: {store: {swift: {swift_store_container: images}}}\n"):
         assert "the store would change from Ceph, but it has images" in reference.quorate("apply", status=1).stderr
     assert not reference.json("plan")
 
 
 def test_the_disk_of_a_server_is_a_clone_of_its_image(reference: Site) -> None:
     server = first(reference)
-    rbd = ("rbd", "--conf", ceph.configuration("servers"), "--id", "nova", "--format", "json")
+    rbd = ("rbd", "--conf", ceph.configuration("servers"), "--id", "cinder", "--format", "json")
     pool = load(reference.file.read_bytes(), str(reference.file)).ceph.pools["servers"]
     disk = json.loads(reference.on(server[HOST], *rbd, "info", f"{pool}/{server['id']}_disk"))
     assert disk["parent"]["image"] in str(server["image"])
