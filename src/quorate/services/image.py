@@ -229,7 +229,7 @@ def settings(image: Image, cluster: Cluster) -> Settings:
             "enabled_import_methods": "[glance-direct,web-download]" if on_mount else "[]",
             # Nova and Cinder clone from there. Users can read it, too, but have no key, and can't change it.
             **({"show_image_direct_url": Default("true")} if in_ceph else {}),
-            # Glance would read each snapshot that Nova has cloned, and it couldn't be deleted meanwhile.
+            # Hashing reads the whole of a cloned snapshot, and Ceph doesn't delete an open image.
             **({"do_secure_hash": Default("false")} if in_ceph else {}),
         },
         "glance_store": {"default_backend": "main"},
