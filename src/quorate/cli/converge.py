@@ -15,10 +15,11 @@ from quorate.cli import backup_settings, clouds
 from quorate.cli.locks import locked
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
-from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, steps, volume_stores
+from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, sizes, steps, volume_stores
 from quorate.converge.ceph_access import ceph_steps
 from quorate.converge.compute_nodes import Result
 from quorate.converge.stores import store_steps
+from quorate.design import work_out
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.live import faults, interpret, planned, requests, wait_until_ready
@@ -43,7 +44,7 @@ def plan(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None
 
     async def look() -> tuple[Plan, Result]:
         async with site.hosts() as hosts:
-            return await _converging(site, hosts).plan(), await _compute_nodes(site, hosts).plan()
+            return await (await _converging(site, hosts)).plan(), await _compute_nodes(site, hosts).plan()
 
     prospect, compute_nodes = asyncio.run(look())
     planned = [*prospect.planned, *(each for each, _ in compute_nodes.done)]
@@ -118,7 +119,7 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
 
     async def bring_about() -> Outcome:
         async with site.hosts() as hosts:
-            converging = _converging(site, hosts)
+            converging = await _converging(site, hosts)
             outcome = await converging.apply(shown, verbose=verbose)
             state = interpret(outcome.view, site.design)
             if outcome.done or faults(site.design, state):
@@ -143,11 +144,16 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
     return outcome
 
 
-def _converging(site: Site, hosts: Hosts) -> Converging:
+async def _converging(site: Site, hosts: Hosts) -> Converging:
+    cluster, design = site.cluster, site.design
+    # Without Identity there is no API.
+    if cluster.services.identity and (size := await sizes.measure(hosts, cluster.nodes)) > 1:
+        cluster = cluster.model_copy(update={"size": size})
+        design = work_out(cluster)
     # The inspection also collects the state that `live` needs. So a run without changes needs no second one.
-    all_steps = steps(site.design, site.secret)
-    all_steps = (*all_steps, *ceph_steps(site.cluster, all_steps, site.secret), *store_steps(site.cluster, all_steps))
-    return Converging(site.cluster, site.design, all_steps, hosts, also=requests(site.design))
+    all_steps = steps(design, site.secret)
+    all_steps = (*all_steps, *ceph_steps(cluster, all_steps, site.secret), *store_steps(cluster, all_steps))
+    return Converging(cluster, design, all_steps, hosts, also=requests(design))
 
 
 def _compute_nodes(site: Site, hosts: Hosts) -> ComputeNodes:

@@ -15,6 +15,7 @@ from quorate.cluster.facility_defaults import work_out_facility
 from quorate.cluster.findings import Path
 from quorate.cluster.model import (
     CEPH,
+    LARGEST_SIZE,
     SINGLE_THREADED_PROCESSES,
     Api,
     Backup,
@@ -410,7 +411,9 @@ def _api(
     if isinstance(written, WrittenCompute | WrittenNetworkService):
         why = "six requests at a time on each node"
         processes = worked.choose((*path, "processes"), written.processes, SINGLE_THREADED_PROCESSES, why)
-        api = SingleThreadedApi(**dict(api), processes=processes)
+        most, why = (processes, "as `processes`") if written.processes else (processes * LARGEST_SIZE, "on large nodes")
+        most = worked.choose((*path, "max_processes"), written.max_processes, most, why)
+        api = SingleThreadedApi(**dict(api), processes=processes, max_processes=most)
         if isinstance(written, WrittenNetworkService):
             return work_out_network(worked, written, api, hypervisors)
         disks, why = (CEPH, HAS_CEPH) if has_ceph else ("local", "needs no external storage")

@@ -14,7 +14,9 @@ from pydantic import BaseModel, ConfigDict, Field
 from quorate.cluster.facility import Facility, Need, Waiver
 
 SINGLE_THREADED_PROCESSES = 8
-"""The usual number of processes of an API with one thread per process, on any host."""
+"""The usual number of processes of an API with one thread per process, on a small host."""
+LARGEST_SIZE = 4
+"""See `Cluster.size`. With more processes, the APIs could use up the database's connections."""
 CEPH = "ceph"
 """The section of the cluster file, and the store that refers to it."""
 
@@ -217,7 +219,13 @@ class SingleThreadedApi(Api):
     """Nova or Neutron. Each process of their APIs handles one request at a time."""
 
     processes: int = SINGLE_THREADED_PROCESSES
-    """The processes of its API on each node."""
+    """The processes of its API on each node, if the nodes are small."""
+    max_processes: int = SINGLE_THREADED_PROCESSES * LARGEST_SIZE
+    """The limit on larger nodes."""
+
+    def processes_at(self, size: int) -> int:
+        """The processes of its API on each node of a `Cluster.size`."""
+        return min(self.processes * size, self.max_processes)
 
 
 class Compute(SingleThreadedApi):
@@ -311,6 +319,8 @@ class Cluster(Model):
     waivers: tuple[Waiver, ...] = ()
     compute_nodes: dict[str, ComputeNode] = {}
     ceph: Ceph | None = None
+    size: int = 1
+    """The factor for the processes of APIs. It isn't in the file: `plan` and `apply` measure it on the controllers."""
 
     @property
     def ceph_uses(self) -> tuple[str, ...]:

@@ -180,6 +180,7 @@ class WrittenCompute(WrittenApi):
     engine: Annotated[str | None, BeforeValidator(word("nova"))] = None
     disks: Annotated[str | None, BeforeValidator(word("local", "ceph"))] = None
     processes: Processes = None
+    max_processes: Processes = None
 
 
 class WrittenProviderNetwork(Written):
@@ -199,6 +200,7 @@ class WrittenNetworkService(WrittenApi):
     provider_networks: dict[str, WrittenProviderNetwork] = Field(default_factory=dict)
     gateways: Names = None
     processes: Processes = None
+    max_processes: Processes = None
 
 
 class WrittenBlockStorage(WrittenApi):

@@ -171,7 +171,7 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
     if isinstance(service, BlockStorage) and service.backup:
         spelled |= {"backup": _store(service.backup)}
     if isinstance(service, SingleThreadedApi):
-        spelled |= {"processes": service.processes}
+        spelled |= {"processes": service.processes, "max_processes": service.max_processes}
     if isinstance(service, Compute):
         spelled |= {"disks": service.disks}
     if isinstance(service, NetworkService) and service.provider_networks:

@@ -2,7 +2,7 @@
 
 Each change is a step: a class that names the facts it needs, compares them with the design, and makes the change. One
 inspection of each host collects the facts for all steps. A run without differences costs one connection and one round
-trip per host.
+trip per host, and a short one before it for `sizes`.
 
 No record of earlier runs exists. Steps depend only on the current state of the hosts, so each run continues where the
 last one was interrupted.
@@ -11,6 +11,7 @@ apply         runs the steps that are due, phase by phase
 plan          the steps of a design, and those that are due
 step          the interface of a step, and the phases
 obstacle      a problem that an operator must solve first
+sizes         the size of the controllers, for the number of API processes
 obstacles     checks the hosts for such problems before anything is changed
 
 users         owners of replicated data, with the same numbers on all hosts of a volume

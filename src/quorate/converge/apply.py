@@ -8,7 +8,7 @@ import asyncio
 import contextlib
 import textwrap
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate.cluster.model import Cluster
@@ -70,6 +70,13 @@ class HostsFailed(HostError):
         )
 
 
+def raise_any(answers: Iterable[object]) -> None:
+    """Raises the HostError among the answers of hosts. For several hosts, one error has all messages."""
+    errors = [answer for answer in answers if isinstance(answer, HostError)]
+    if errors:
+        raise errors[0] if len(errors) == 1 else HostsFailed(errors)
+
+
 @dataclass
 class Outcome:
     """The result of `apply`."""
@@ -119,11 +126,7 @@ class Converging:
             HostError: the inspection of a host failed. For several hosts, one error has all messages.
         """
         answers = await inspect_hosts(self._hosts, self._requests)
-        errors = [answer for answer in answers.values() if isinstance(answer, HostError)]
-        if len(errors) == 1:
-            raise errors[0]
-        if errors:
-            raise HostsFailed(errors)
+        raise_any(answers.values())
         return {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
 
     def _refuse_obstacles(self, view: View, *, changed: bool = False) -> None:

@@ -42,7 +42,7 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
     apis = (
         replace(
             api := _api("api", "nova-api.service", "osapi_compute", PORT),
-            processes=compute.processes,
+            processes=compute.processes_at(cluster.size),
             # Nova must give up before uWSGI kills it. Only then does it undo what it has begun, such as an attachment.
             patience=LONG_CALL + request_limit(cluster),
             environment=(*api.environment, f"OS_DEFAULT__LONG_RPC_TIMEOUT={LONG_CALL}"),

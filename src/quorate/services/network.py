@@ -34,7 +34,7 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         ENTRY,
         port=PORT,
         threads=1,
-        processes=network.processes,
+        processes=network.processes_at(cluster.size),
         # OVN's driver finds the processes that belong together by the time of their start.
         uwsgi=("start-time = %t",),
         # By default it also reads Debian's ml2_conf.ini, which would override the settings of the plugin.
@@ -83,7 +83,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "core_plugin": "ml2",
             "service_plugins": Default("ovn-router"),
             # Neutron logs an error every few seconds if more processes have registered for OVN's events.
-            "api_workers": str(network.processes),
+            "api_workers": str(network.processes_at(cluster.size)),
             **({"global_physnet_mtu": Default(str(largest))} if has_jumbo else {}),
         },
         "ml2": {

@@ -36,7 +36,8 @@ INTERVAL_OF_SEVERAL = 20
 """The same for a program that is active on several nodes. Clients don't wait for its restart, as HAProxy sends their
 requests to the others."""
 PROCESSES = 2
-"""Processes of a program on a small host; larger hosts run more."""
+"""Processes of an API with threads, on a small host. Larger hosts run more, so that the same number of requests can use
+more cores. More requests would need more connections to the database."""
 FOURTH_PROCESSOR = "/sys/devices/system/cpu/cpu3"
 """A small host doesn't have it."""
 SHARED_MEMORY = "/usr/lib/quorate/shared_memory.py"
@@ -150,17 +151,6 @@ class Service:
         return tuple(worker for worker in self.workers if self.leader(worker) is leader)
 
 
-BY_CORES = f"""\
-# By the host's cores.
-processes = {PROCESSES}
-if-exists = {FOURTH_PROCESSOR}
-processes = 4
-endif =
-if-exists = /sys/devices/system/cpu/cpu15
-processes = 8
-endif ="""
-
-
 def certificate(service: Service) -> str:
     """The path of the certificate of a service's API servers, with its key."""
     return f"/etc/quorate/tls/{service.name}.pem"
@@ -185,7 +175,7 @@ need-app = true
 single-interpreter = true
 enable-threads = true
 threads = {program.threads}
-{BY_CORES if program.threads > 1 else f"processes = {program.processes}"}
+processes = {PROCESSES * cluster.size if program.threads > 1 else program.processes}
 thunder-lock = true
 harakiri = {program.patience or request_limit(cluster)}
 # For how long an upload or a download may stand still; the front's patience. uWSGI's own is 4 s.

@@ -115,14 +115,26 @@ def test_the_front_reserves_threads_for_monitors(whole: Cluster, name: str) -> N
 
 
 @pytest.mark.parametrize("name", ["compute", "network"])
-def test_a_site_sets_the_processes_of_an_api_with_single_threads(name: str) -> None:
+@pytest.mark.parametrize(
+    ("keys", "size", "count"),
+    [
+        ("", 1, 8),
+        ("", 4, 32),
+        ("processes: 5", 4, 5),
+        ("max_processes: 12", 2, 12),
+        ("processes: 5, max_processes: 64", 3, 15),
+    ],
+)
+def test_the_processes_of_an_api_with_single_threads(name: str, keys: str, size: int, count: int) -> None:
     services = "database: , messaging: , identity: , image: , placement: , compute: , network: "
-    services = services.replace(f"{name}: ", f"{name}: {{processes: 5}}")
+    services = services.replace(f"{name}: ", f"{name}: {{{keys}}}")
     site = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {{{services}}}\n".encode(), "lab.yaml")
+    site = site.model_copy(update={"size": size})
     built = part(name, site)
     (ini,) = (text(file) for file in built.files["ctl1"] if file.path.endswith(f"/{name}-api.ini"))
-    assert "\nprocesses = 5\n" in ini
-    assert built.backends[0].max_requests == 3
+    assert f"\nprocesses = {count}\n" in ini
+    assert built.backends[0].max_requests == count - 2
+    assert name != "network" or f"\napi_workers = {count}\n" in configuration(name, site)
 
 
 @pytest.mark.parametrize("name", ALL)
@@ -460,3 +472,20 @@ def test_no_package_of_a_program_brings_a_unit_that_is_not_in_the_design(whole: 
     for host in work_out(whole).all_hosts.values():
         programs = (name for name in host.packages if re.match("(nova|neutron|cinder|glance|heat)-(?!common)", name))
         assert {f"{name}.service" for name in programs} <= {unit.name for unit in host.units}
+
+
+def test_uwsgi_waits_longer_than_the_work_that_it_would_kill(whole: Cluster) -> None:
+    """A killed attachment leaves its mapping behind, and images are uploaded through the dashboard."""
+
+    def harakiri(name: str) -> int:
+        (ini,) = (text(file) for file in part(name, whole).files["ctl1"] if file.path.endswith(f"/{name}-api.ini"))
+        return int(re.findall(r"^harakiri = (\d+)$", ini, re.MULTILINE)[0])
+
+    (call,) = re.findall(r"LONG_RPC_TIMEOUT=(\d+)", units_of("compute", whole)["nova-api.service"])
+    assert harakiri("compute") > int(call)
+    assert harakiri("dashboard") >= harakiri("image")
+
+
+def test_cinder_serves_while_it_resumes_deletions(whole: Cluster) -> None:
+    """By default it first overwrites each volume whose deletion a failover has interrupted."""
+    assert "\nvolume_service_inithost_offload = true\n" in configuration("block-storage", whole)
