@@ -121,6 +121,15 @@ def acknowledged(site: Site) -> int:
     return int(site.on(CLIENT, "wc", "-l", LOG).split()[0])
 
 
+def test_lvm_ignores_the_volume_of_a_server(blocks: Site, disk: str) -> None:
+    device = blocks.on(CLIENT, "readlink", "-f", disk).strip()
+    as_a_server = ("--config", 'devices/global_filter=["a|.*|"]')
+    blocks.on(CLIENT, "vgcreate", *as_a_server, "inside", device)
+    assert "inside" in blocks.on(CLIENT, "vgs", *as_a_server)
+    assert "inside" not in blocks.on(CLIENT, "vgs")
+    blocks.on(CLIENT, "wipefs", "--all", device)
+
+
 def test_writes_wait_for_the_other_node_after_a_power_cut(blocks: Site, disk: str) -> None:
     name = blocks.on(CLIENT, "readlink", "-f", disk).strip().removeprefix("/dev/")
     limit = blocks.on(CLIENT, "cat", f"/sys/block/{name}/device/timeout")

@@ -63,6 +63,18 @@ ACTION=="add|change", SUBSYSTEM=="block", ENV{{DEVTYPE}}=="disk", ATTRS{{vendor}
     ATTR{{device/timeout}}="{COMMAND_TIMEOUT}"
 """
 
+LVM = """\
+# Written by Quorate from the cluster file. These settings override those in lvm.conf.
+devices {
+	# The logical volume under DRBD has the same content as DRBD's device. LVM must not find the volume group there.
+	scan_lvs = 0
+	# Servers and backups attach a server's volume to a host. LVM must not activate the server's own volume groups.
+	global_filter = ["r|^/dev/disk/by-path/.*-iscsi-iqn.2010-10.org.openstack:|"]
+}
+"""
+LVM_SETTINGS = File("/etc/lvm/lvmlocal.conf", (LVM,))
+"""Also for the hosts of Cinder's targets."""
+
 
 def is_needed(cluster: Cluster) -> bool:
     """Whether volumes may use iSCSI. That is unknown for a site's own back ends and drivers."""
@@ -81,4 +93,5 @@ def files(host: str, cluster: Cluster) -> tuple[File, ...]:
         File("/etc/iscsi/initiatorname.iscsi", (name,), mode=0o600, restarts=(UNIT,)),
         File("/etc/iscsi/iscsid.conf", (CONFIGURATION,), mode=0o600, restarts=(UNIT,)),
         File("/etc/udev/rules.d/60-quorate-volumes.rules", (RULE,)),
+        LVM_SETTINGS,
     )

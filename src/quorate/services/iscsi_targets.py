@@ -16,6 +16,7 @@ cinder-volume. Servers write through the address only, so a failover takes as lo
 """
 
 from quorate.cluster.model import BlockStorage, Cluster
+from quorate.services import initiator
 from quorate.services.agents import agent_files
 from quorate.services.floating_address import floating_address
 from quorate.services.links import network_of
@@ -43,15 +44,6 @@ SAVED = "/etc/rtslib-fb-target"
 """The folder in which rtslib, and so Cinder, saves the targets (`default_save_file` in Debian)."""
 PORT = 3260
 
-LVM = """\
-# Written by Quorate from the cluster file. These settings override those in lvm.conf.
-devices {
-	# The logical volume under DRBD has the same content as DRBD's device. LVM must not find the volume group there.
-	scan_lvs = 0
-	# A backup attaches a server's volume to this host. LVM must not activate the server's own volume groups.
-	global_filter = ["r|^/dev/disk/by-path/.*-iscsi-iqn.2010-10.org.openstack:|"]
-}
-"""
 MODULES = "target_core_mod\ntarget_core_iblock\niscsi_target_mod\n"
 
 
@@ -68,7 +60,7 @@ def blueprint(block_storage: BlockStorage, program: str, cluster: Cluster) -> Pa
                 files=dict.fromkeys(
                     hosts,
                     (
-                        File("/etc/lvm/lvmlocal.conf", (LVM,)),
+                        initiator.LVM_SETTINGS,
                         File("/etc/modules-load.d/quorate-iscsi.conf", (MODULES,)),
                         *agent_files("iscsi-targets"),
                     ),
