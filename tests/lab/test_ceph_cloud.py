@@ -100,6 +100,10 @@ def test_the_disk_of_a_server_is_a_clone_of_its_image(reference: Site) -> None:
     assert disk["parent"]["image"] in str(server["image"])
 
 
+def test_glance_has_its_standard_metadata_definitions(reference: Site) -> None:
+    assert "OS::Compute::Libvirt" in openstack(reference, "image", "metadef", "namespace", "list")
+
+
 def test_tempest_passes_and_leaves_nothing(reference: Site, tmp_path: Path) -> None:
     only = r"test_tokens\.TokensV3Test\.test_create_token|test_get_flavor\[|test_create_update_delete_port\["
     junit = tmp_path / "junit.xml"
@@ -123,6 +127,7 @@ def test_tempest_passes_and_leaves_nothing(reference: Site, tmp_path: Path) -> N
         "ServerActionsTestJSON.test_resize_server_confirm",
         "ServerActionsTestOtherA.test_rebuild_server_in_stop_state",
         "LiveMigrationTest.test_volume_backed_live_migration",
+        "ImageDependencyTests.test_nova_image_snapshot_dependency",
     ],
 )
 def test_servers_are_copied_and_moved(reference: Site, test: str) -> None:

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import re
 import shutil
 import sys
 from collections.abc import Sequence
@@ -28,7 +29,7 @@ from quorate.verify.results import Outcome, Result
 from quorate.verify.running import CONFIGURATION, Workers
 
 APIS = (*first_server.APIS, "placement")
-WITHOUT_SERVERS = tuple(f"tempest.api.{name}." for name in ("identity", "image", "network", "object_storage"))
+WITHOUT_SERVERS = re.compile(r"tempest\.api\.(identity|image|network|object_storage)\.(?!v2\.test_images_dependency)")
 
 
 def register(app: typer.Typer) -> None:
@@ -73,7 +74,7 @@ def verify(
             print(*(test.partition("[")[0] for test in tests), sep="\n")
             return
         site.require_bmcs()
-        needs_servers = site.cluster.compute_nodes and not all(test.startswith(WITHOUT_SERVERS) for test in tests)
+        needs_servers = site.cluster.compute_nodes and not all(map(WITHOUT_SERVERS.match, tests))
         system = (image or _guest(shown)) if needs_servers else None
         site.enter()
         try:

@@ -173,6 +173,38 @@ class Migrate:
 
 
 @dataclass(frozen=True)
+class Fill:
+    """Loads the standard content of a schema, after its migration."""
+
+    host: str
+    schema: Schema
+    phase: ClassVar[Phase] = Phase.MIGRATIONS
+
+    @property
+    def title(self) -> str:
+        """The change."""
+        return f"fill {self.schema.name}: {' '.join(self.schema.fill)}"
+
+    def requests(self) -> Mapping[str, Request]:
+        """Nothing: that is part of the requests of `CreateSchemas`."""
+        return {}
+
+    def differs(self, view: View) -> str | None:
+        """Due with the first migration, and for the tables of an earlier release of Quorate."""
+        if (sql := sql_state(view)) is None:
+            return why_no_sql(view)
+        name = self.schema.name
+        if name in sql.unfinished or not sql.revisions.get(name):
+            return "no tables yet"
+        return "no standard content" if name in sql.unfilled else None
+
+    async def do(self, hosts: Hosts, view: View, say: Say) -> None:
+        """Runs the service's own command as its user."""
+        host, as_user = await hosts.host(self.host), ("runuser", "--user", self.schema.user, "--")
+        await locks.run_locked(host, self.schema.name, *self.schema.fill, under=as_user, timeout=MIGRATE_TIMEOUT)
+
+
+@dataclass(frozen=True)
 class RegisterCell:
     """Registers a Nova cell in the API database, between the migrations of that database and of the cell.
 
@@ -266,14 +298,14 @@ def _mixed_releases(schema: Schema, view: View) -> Iterator[Obstacle]:
             )
 
 
-def steps(schemas: tuple[Schema, ...], candidates: tuple[str, ...]) -> tuple[Migrate | RegisterCell, ...]:
+def steps(schemas: tuple[Schema, ...], candidates: tuple[str, ...]) -> tuple[Step, ...]:
     """The migration steps of all schemas.
 
     Schemas of one service are migrated on one host, in order, and services in parallel on different hosts. `candidates`
     are the hosts on which the SQL server may run. They are busy enough, so other hosts are preferred.
     """
     turns: dict[str, int] = {}
-    found: list[Migrate | RegisterCell] = []
+    found: list[Step] = []
     for schema in schemas:
         turn = turns.setdefault(schema.secret, len(turns))
         hosts = sorted(schema.hosts, key=lambda host: host in candidates)
@@ -281,6 +313,8 @@ def steps(schemas: tuple[Schema, ...], candidates: tuple[str, ...]) -> tuple[Mig
         if schema.cell:
             found.append(RegisterCell(host, schema.cell, schema.user, schema.hosts))
         found.append(Migrate(host, schema, candidates))
+        if schema.fill:
+            found.append(Fill(host, schema))
     return tuple(found)
 
 

@@ -167,6 +167,8 @@ class SqlState:
     """The hosts on which Nova's scheduler starts servers."""
     cinder: frozenset[str] = frozenset()
     """The programs of Cinder that have reported lately."""
+    unfilled: frozenset[str] = frozenset()
+    """The databases with tables, but without their standard content."""
 
 
 @dataclass(frozen=True)

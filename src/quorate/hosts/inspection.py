@@ -179,6 +179,7 @@ def _sql(found: Mapping[str, Any]) -> SqlState:
         hypervisors={host: bool(is_up) for host, is_up in rows.get("hypervisor", ())},
         servers=dict(rows.get("servers", ())),
         cinder=frozenset(program for (program,) in rows.get("cinder", ())),
+        unfilled=frozenset(name for (name,) in rows.get("unfilled", ())),
         mapped=frozenset(host for (host,) in rows.get("mapped", ())),
     )
 

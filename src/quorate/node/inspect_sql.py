@@ -24,6 +24,8 @@ UNFINISHED = "quorate_unfinished"
 don't cover DDL: an interrupted migration fails when it is run again, because its tables exist already."""
 REVISIONS = {"alembic_version": "version_num", "django_migrations": "name"}
 """The tables in which Alembic and Django store a database's revisions, and the column with them."""
+FILLED = {"glance": "metadef_resource_types"}
+"""By database: a table that is empty until the standard content is loaded. Users can't delete its rows."""
 DOWN_AFTER = 60
 """Seconds without a report after which Nova and Cinder count a service as down (`service_down_time`)."""
 ABSENT = re.compile(r"ERROR (1049|1146) ")  # unknown database, unknown table: valid answers
@@ -58,6 +60,11 @@ def queries(
             f"'revision', '{name}', {column}) FROM `{name}`.{table}"
             for name in schemas
             for table, column in REVISIONS.items()
+        ),
+        *(
+            f"'unfilled', '{name}') FROM DUAL WHERE NOT EXISTS (SELECT * FROM `{name}`.{FILLED[name]})"  # noqa: S608
+            for name in schemas
+            if name in FILLED
         ),
     ]
     if catalogue:

@@ -62,6 +62,8 @@ def files(use: str, group: str, restarts: tuple[str, ...], cluster: Cluster) -> 
 mon_host = {",".join(map(str, ceph.monitors))}
 keyring = {keyring}
 log_to_file = false
+# With the older format, an image or snapshot can't be deleted while it has a clone.
+rbd_default_clone_format = 2
 """
     key = _keyring(use, cluster)
     return File(configuration(use), (text,), restarts=restarts), File(keyring, key, 0o640, restarts, group=group)

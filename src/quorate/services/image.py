@@ -208,7 +208,13 @@ def _service(image: Image, cluster: Cluster) -> Service:
             File(ENTRY, (node.source("image_api"),), restarts=(api.unit,)),
             *(ceph.files("images", "glance", (api.unit,), cluster) if "images" in cluster.ceph_uses else ()),
         ),
-        schemas=(openstack.schema(NAME, "glance", image.on, ("glance-manage", "db_sync"), "glance", revisions),),
+        schemas=(
+            replace(
+                openstack.schema(NAME, "glance", image.on, ("glance-manage", "db_sync"), "glance", revisions),
+                # The dashboard offers these definitions as metadata of images, flavors and volumes.
+                fill=("glance-manage", "db_load_metadefs"),
+            ),
+        ),
         endpoints=(Endpoint("image", "glance", "Image", openstack.public_url(PORT, cluster)),),
         accounts=(openstack.account(NAME, "glance"),),
     )

@@ -318,6 +318,8 @@ class Schema:
     """The cluster resources that use the database. They are stopped while the tables of an earlier release change."""
     comes_first: bool = False
     """Whether these resources fail without the tables. They enter the cluster after the first migration."""
+    fill: tuple[str, ...] = ()
+    """A command that loads standard content into new tables. `quorate.node.inspect_sql.FILLED` needs an entry."""
 
 
 @dataclass(frozen=True)

@@ -90,6 +90,7 @@ async def _delete_all(cloud: Cloud, kind: Kind, projects: Container[str]) -> lis
                 cloud.say(f"deleted: {title}")
             except Failed as failed:
                 remaining.append(f"{title}: {failed.detail}")
+                cloud.say(f"not deleted: {title}")  # an interrupted run prints no summary
     return remaining
 
 

@@ -128,7 +128,7 @@ def test_the_brokers_password_is_sent_over_stdin_only() -> None:
 def test_without_a_database_its_steps_wait() -> None:
     view = {name: dataclasses.replace(state, sql=None) for name, state in settled().items()}
     found = due(view)
-    assert len(found) == 5
+    assert len(found) == 6
     assert all("no database is running yet" in line for line in found)
 
 
