@@ -146,12 +146,13 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
 
 async def _converging(site: Site, hosts: Hosts) -> Converging:
     cluster, design = site.cluster, site.design
+    all_steps = steps(design, site.secret)  # refuses bad secrets and certificates before any connection
     # Without Identity there is no API.
     if cluster.services.identity and (size := await sizes.measure(hosts, cluster.nodes)) > 1:
         cluster = cluster.model_copy(update={"size": size})
         design = work_out(cluster)
+        all_steps = steps(design, site.secret)
     # The inspection also collects the state that `live` needs. So a run without changes needs no second one.
-    all_steps = steps(design, site.secret)
     all_steps = (*all_steps, *ceph_steps(cluster, all_steps, site.secret), *store_steps(cluster, all_steps))
     return Converging(cluster, design, all_steps, hosts, also=requests(design))
 

@@ -9,8 +9,8 @@ The servers elect a leader and need no cluster manager. So systemd runs them, an
 Debian's `ovn-central.service` starts the others. `quorate.node.ovn_database` makes their files.
 
 Servers and clients keep OVSDB's inactivity probe of 5 s. A server frees the lock of a dead northd after two such
-periods, so with the 60 s of other deployers no port would come up for two minutes after a power cut. A client that is
-dropped for being busy reconnects, and gets only the changes since its last transaction.
+periods, so with the 60 s of other deployers no port would come up for two minutes after a power cut. That is expected,
+and not measured.
 
 All connections use TLS. Servers accept only clients with a certificate from the site's CA, as anyone with access to the
 databases controls all networks. Hypervisors need one, too.
