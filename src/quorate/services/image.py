@@ -50,6 +50,8 @@ MOUNT = "/var/lib/quorate/image"
 ENTRY = "/usr/lib/quorate/image_api.py"
 TRANSFERS = 64
 """Uploads and downloads at a time in each process. One may take minutes, and waits for nearly all of that."""
+LARGEST_CHUNK = 64 << 20
+"""Bytes of an upload that uWSGI holds in memory. Its default is too small for the chunks of Cinder and Nova, 1 MiB."""
 
 PASTE = "/etc/quorate/image-paste.ini"
 PIPELINE = """\
@@ -193,7 +195,11 @@ def _service(image: Image, cluster: Cluster) -> Service:
         patience=6 * 3600,
         threads=TRANSFERS,
         # Clients upload in chunks, without announcing the size.
-        uwsgi=("wsgi-manage-chunked-input = true", *(ON_MOUNT if on_mount else ())),
+        uwsgi=(
+            "wsgi-manage-chunked-input = true",
+            f"chunked-input-limit = {LARGEST_CHUNK}",
+            *(ON_MOUNT if on_mount else ()),
+        ),
     )
     return Service(
         name=NAME,

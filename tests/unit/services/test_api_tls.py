@@ -149,6 +149,16 @@ def test_a_large_upload_without_a_size_arrives_unchanged(balancer: Balancer) -> 
         assert body(client) == f"{MEBIBYTES << 20} {digest.hexdigest()}".encode()
 
 
+@pytest.mark.parametrize("mebibytes", [1, 32])
+def test_an_upload_in_large_chunks_arrives_unchanged(glance: Api, tmp_path: Path, mebibytes: int) -> None:
+    """Without HAProxy: the nodes' version keeps the client's chunks, but an older one on this machine splits them."""
+    content = os.urandom(mebibytes << 20)
+    trusted = ssl.create_default_context(cafile=tmp_path / "glance/tls/ca.pem")
+    with trusted.wrap_socket(socket.create_connection(("127.0.0.1", glance.port), 60), server_hostname="image") as tls:
+        tls.sendall(UPLOAD + chunk(content) * 3 + chunk(b""))
+        assert body(tls) == f"{len(content) * 3} {hashlib.sha256(content * 3).hexdigest()}".encode()
+
+
 @pytest.mark.parametrize("kind", ["sized", "unsized"])
 def test_a_large_download_arrives_unchanged(balancer: Balancer, kind: str) -> None:
     with balancer.connect() as client:
