@@ -68,7 +68,7 @@ def verify(
     shown = Silent() if output is Format.JSON else progress()
     with locked(site, "verify.lock", "`quorate verify`"):
         with shown.phase("Select Tempest's tests"):
-            run = Run(site, Workers(tempest.python(), _empty_folder(site)), shown)
+            run = Run(site, Workers(tempest.python(), _empty_folder(site), site.authority.ca), shown)
             tests, run.results = selection.select(run.workers.tests(), patterns, full=full)
         if list_:
             print(*(test.partition("[")[0] for test in tests), sep="\n")

@@ -25,6 +25,8 @@ class Facts:
     images: tuple[str, ...] = ()
     flavors: tuple[str, ...] = ()
     external_network: str = ""
+    """Its ID."""
+    external_name: str = ""
     hypervisors: int = 0
     """Compute nodes that are enabled and up."""
     volume_size: int = 1
@@ -85,7 +87,11 @@ def _common(cluster: Cluster, password: str, authority: Path, folder: Path) -> S
 def _network(facts: Facts) -> Sections:
     extensions = facts.extensions.get("network", [])
     return {
-        "network": {"public_network_id": facts.external_network, "build_timeout": WAIT},
+        "network": {
+            "public_network_id": facts.external_network,
+            "floating_network_name": facts.external_name,
+            "build_timeout": WAIT,
+        },
         "network-feature-enabled": {
             "api_extensions": extensions,
             "floating_ips": bool(facts.external_network),

@@ -13,6 +13,7 @@ from quorate.verify.configuration import PREFIX, Facts
 SMALLEST_MEMORY = 512
 """MiB for a site's own image that states no minimum."""
 EXTENSIONS = {"network": "/v2.0/extensions", "block-storage": "/v3/extensions"}
+AUTO_ALLOCATION = "auto-allocated-topology"
 VERSIONED = ("compute", "placement", "block-storage")
 
 
@@ -38,14 +39,24 @@ async def prepare(cloud: Cloud, services: Container[str], image: System | str | 
         newest = (await cloud.ask(service, "GET", "/", 200, 300))["versions"][-1]
         facts.microversions[service] = (newest["min_version"], newest.get("max_version") or newest["version"])
     if "network" in services:
-        external = await (first.external_network(cloud, outside) if outside else first.find_external_network(cloud))
-        facts.external_network = external["id"] if external else ""
+        await _for_networks(cloud, outside, facts)
     if "block-storage" in services:
         pools = (await cloud.ask("block-storage", "GET", "/v3/scheduler-stats/get_pools?detail=true", 200))["pools"]
         facts.pool = pools[0]["capabilities"] if pools else {}
     if image is not None:
         await _for_servers(cloud, image, facts)
     return facts
+
+
+async def _for_networks(cloud: Cloud, outside: Outside | None, facts: Facts) -> None:
+    if external := await (first.external_network(cloud, outside) if outside else first.find_external_network(cloud)):
+        facts.external_network, facts.external_name = external["id"], external["name"]
+    # Automatic allocation works only after an operator has chosen a default network and a default subnet pool.
+    defaults = [
+        await cloud.find("network", f"/v2.0/{kind}s?is_default=true", kind) for kind in ("network", "subnetpool")
+    ]
+    if not all(defaults):
+        facts.extensions["network"] = [each for each in facts.extensions["network"] if each != AUTO_ALLOCATION]
 
 
 async def _for_servers(cloud: Cloud, image: System | str, facts: Facts) -> None:

@@ -28,10 +28,11 @@ OF_CLASS = re.compile(r"(setUpClass|tearDownClass) \((.*)\)")
 
 @dataclass(frozen=True)
 class Workers:
-    """Tempest, and the folder with its configuration and logs."""
+    """Tempest, the folder with its configuration and logs, and the cloud's CA."""
 
     python: Path
     folder: Path
+    authority: Path
 
     def _command(self, action: str) -> tuple[str | Path, ...]:
         return (self.python, "-P", "-W", "ignore", WORKER, action)  # -P: `tempest` isn't the file beside the worker
@@ -39,6 +40,7 @@ class Workers:
     def _environment(self) -> dict[str, str]:
         """Without the `OS_` variables of clients, which would override the configuration."""
         own = {name: value for name, value in os.environ.items() if not name.startswith("OS_")}
+        own["SSL_CERT_FILE"] = str(self.authority)  # the test of consoles ignores the configured CA
         return own | {"TEMPEST_CONFIG_DIR": str(self.folder), "TEMPEST_CONFIG": CONFIGURATION}
 
     def tests(self) -> list[str]:

@@ -48,7 +48,7 @@ class Slow(unittest.TestCase):
 def workers(tmp_path: Path, monkeypatch) -> Workers:
     (tmp_path / "samples.py").write_text(SAMPLES)
     monkeypatch.setenv("PYTHONPATH", str(tmp_path))
-    return Workers(Path(sys.executable), tmp_path)
+    return Workers(Path(sys.executable), tmp_path, tmp_path / "ca.pem")
 
 
 def test_smoke_tests_are_the_default_and_patterns_choose_among_all() -> None:
