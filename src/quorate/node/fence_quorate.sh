@@ -8,7 +8,7 @@
 # For a reboot, fence_ipmilan also waits until the node is on again. Pacemaker starts no service elsewhere in the
 # meantime, although it could: a slow BMC needs seconds for that, and a node with a dead power supply never comes on. So
 # this agent switches the node on in the background, and repeats that for five minutes if the BMC is slow or unreachable.
-# The journal has the result.
+# The journal has the result. A later "off" from this host ends these attempts; one from another host can't.
 #
 # Pacemaker writes the options to the standard input, a line each (FenceAgentAPI.md in fence-agents).
 
@@ -66,9 +66,15 @@ switch() {
     printf %s "$options" | sed "s/^action=.*/action=$1/" | "$agent"
 }
 
+# Has a lock during the attempt, so that "off" can't overtake it.
+switch_on_unless_off() {
+    flock 9 && [ -e "$wanted" ] || return 0
+    switch on
+} 9>"$wanted.lock"
+
 switch_on() {
     end=$(($(date +%s) + 300))
-    until switch on; do
+    until switch_on_unless_off; do
         if [ "$(date +%s)" -ge "$end" ]; then
             echo "The node couldn't be switched on. It stays off until somebody switches it on."
             return
@@ -79,10 +85,16 @@ switch_on() {
 
 [ $# -eq 0 ] || exec "$agent" "$@"
 read_options
+wanted=/run/quorate-switch-on-$ip
+if [ "$action" = off ]; then
+    rm -f "$wanted"
+    flock --wait "${power_timeout:-20}" "$wanted.lock" true
+fi
 if [ "$action" != reboot ]; then
     printf %s "$options" | "$agent"
     exit
 fi
+touch "$wanted"
 # What goes on in the background doesn't have the agent's output, because Pacemaker reads that until its end.
 ({ switch_off_at_once && switch_on; } 2>/dev/null &) | read -r _ && exit
 switch off || exit

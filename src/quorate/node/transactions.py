@@ -10,7 +10,10 @@ No change is made twice, because these are never repeated:
 - anything in autocommit mode
 - anything on a connection that has seen a statement of another kind, which may commit or leave a state in the session
 
-A transaction is repeated once. A statement that exceeds the time-out would otherwise burden the server again and again.
+A transaction is repeated once. A statement that ends its connection would otherwise burden the server again and again.
+
+A slow statement or a wait for a lock is no failover. So `read_timeout` limits only the login. Afterwards it is the time
+in which the server's host must answer TCP's keepalives. If the server hangs, Pacemaker or HAProxy ends the connection.
 """
 
 from __future__ import annotations
@@ -18,6 +21,7 @@ from __future__ import annotations
 import contextlib
 import logging
 import re
+import socket
 
 import pymysql
 
@@ -47,6 +51,7 @@ class Connection(pymysql.connections.Connection):  # type: ignore[misc]  # PyMyS
     _has_changes: bool
     _size: int
     _result: Any
+    _read_timeout: float | None
 
     def __init__(self, patiently: Callable[[Callable[[], None]], None], *arguments: Any, **options: Any) -> None:
         self._patiently = patiently
@@ -56,6 +61,7 @@ class Connection(pymysql.connections.Connection):  # type: ignore[misc]  # PyMyS
         self._connects = False
         self._begin()
         super().__init__(*arguments, **options, defer_connect=True)
+        self._silence = self._read_timeout
         self._connect()
 
     def query(self, sql: str | bytes, unbuffered: bool = False) -> int:
@@ -122,7 +128,13 @@ class Connection(pymysql.connections.Connection):  # type: ignore[misc]  # PyMyS
     def _connect_once(self) -> None:
         self._force_close()
         self._result = None
+        self._read_timeout = self._silence
         self.connect()
+        if self._silence and not self.unix_socket:
+            self._sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE, max(1, int(self._silence / 3)))
+            self._sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL, 1)
+            self._sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, int(self._silence * 1000))
+            self._read_timeout = None
 
     def _repeat(self, done: list[tuple[bytes, object]], error: pymysql.Error) -> bool:
         """Connects again, and repeats the transaction. Closes the connection unless all results are the same."""

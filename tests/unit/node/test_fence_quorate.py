@@ -92,7 +92,7 @@ esac
         self.ipmitool.write_text(f'#!/bin/sh\nexec ipmitool -p {port} -f {self.password} "$@"\n')
         self.ipmitool.chmod(0o755)
         script = source("fence_quorate.sh").replace("/usr/sbin/fence_ipmilan", str(ipmilan))
-        self.script.write_text(script.replace("sleep 5", "sleep 0.05"))
+        self.script.write_text(script.replace("sleep 5", "sleep 0.05").replace("/run/", f"{folder}/"))
 
     def __call__(self, action: str, *arguments: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
@@ -168,6 +168,17 @@ def test_a_node_is_switched_on_once_its_bmc_can_be_reached_again(agent: Agent) -
     agent.reachable.touch()
     await_that(agent.switched_on.exists)
     assert {*agent.actions()} == {"on"}
+
+
+def test_an_earlier_reboot_does_not_undo_off(agent: Agent) -> None:
+    agent.reachable.unlink()
+    agent.is_on.touch()
+    assert agent("reboot").returncode == 0
+    await_that(lambda: len(agent.actions()) >= 2)
+    assert agent("off").returncode == 0
+    agent.reachable.touch()
+    await_that(lambda: subprocess.run(["pgrep", "--full", agent.script], capture_output=True).returncode)
+    assert agent.actions()[-1] == "off"
 
 
 @pytest.mark.parametrize("action", ["off", "monitor", "status", "metadata"])

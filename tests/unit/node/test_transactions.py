@@ -12,7 +12,7 @@ from quorate.services import database_plugin
 from .test_database_plugin import installed, pytestmark  # noqa: F401
 
 CLIENT = """
-import json, sys
+import ctypes, json, socket, struct, sys
 from oslo_db.sqlalchemy import engines
 
 engine = engines.create_engine(sys.argv[1], max_retries=0, mysql_sql_mode="ANSI", connection_parameters=sys.argv[2])
@@ -23,6 +23,10 @@ try:
         for step in json.load(sys.stdin):
             if step == "cut":
                 other.exec_driver_sql(f"KILL CONNECTION {connection.connection.thread_id()}")
+            elif step == "silence":  # a filter that drops all packets of the server (socket(7), SO_ATTACH_FILTER)
+                drop = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
+                program = struct.pack("HP", 1, ctypes.addressof(drop))
+                connection.connection._sock.setsockopt(socket.SOL_SOCKET, 26, program)
             elif step.startswith("other: "):
                 other.exec_driver_sql(step.removeprefix("other: "))
             elif (result := connection.exec_driver_sql(step)).returns_rows:
@@ -48,9 +52,10 @@ def transact(database, installed):  # noqa: F811
     server, port = database
     server.ask("CREATE OR REPLACE DATABASE d; CREATE TABLE d.counter AS SELECT 0 AS n")
 
-    def run(*steps):
+    def run(*steps, limit=60):
+        parameters = f"read_timeout={limit}&{database_plugin.PARAMETER}"
         done = subprocess.run(
-            ["/usr/bin/python3", "-c", CLIENT, f"mysql+pymysql://root@127.0.0.1:{port}/d", database_plugin.PARAMETER],
+            ["/usr/bin/python3", "-c", CLIENT, f"mysql+pymysql://root@127.0.0.1:{port}/d", parameters],
             env={"PYTHONPATH": str(installed)},
             input=json.dumps(steps),
             capture_output=True,
@@ -81,6 +86,14 @@ def test_a_transaction_that_only_reads_needs_no_commit(transact):
 
 def test_the_new_connection_has_the_settings_of_the_old_one(transact):
     assert transact("cut", "SELECT LOCATE('ANSI', @@sql_mode) > 0") == ([1], 0)
+
+
+def test_a_slow_statement_is_no_failover(transact):
+    assert transact(ADD, "SELECT SLEEP(4)", limit=2) == ([0], 1)
+
+
+def test_a_silent_server_is_left(transact):
+    assert transact(READ, "silence", "SELECT SLEEP(1)", ADD, limit=2) == ([0, 0], 1)
 
 
 def test_a_transaction_is_repeated_only_once(transact):
