@@ -35,6 +35,11 @@ def first(reference: Site) -> dict:
     return json.loads(openstack(reference, "server", "show", "-f", "json", "first"))
 
 
+def test_no_migration_has_interrupted_a_state_transfer(reference: Site) -> None:
+    for node in ("ctl1", "ctl2", "ctl3"):
+        assert "Unexpected DDL" not in reference.on(node, "journalctl", "--identifier=-innobackupex-backup")
+
+
 def test_a_server_loses_no_write_in_a_live_migration(reference: Site) -> None:
     server = first(reference)
     address = server["addresses"]["first"][-1]

@@ -24,10 +24,11 @@ from quorate.hosts.facts import HostState, Request, SqlState
 from quorate.hosts.inspection import inspect_hosts
 from quorate.hosts.waiting import Patience, pause
 from quorate.progress import Say
-from quorate.services.database import VARIABLES
+from quorate.services.database import UNIT, VARIABLES
 from quorate.services.parts import Schema
 
 SERVE_TIMEOUT = 180.0
+TRANSFER_TIMEOUT = 3600.0
 IDENTITY = "keystone"
 """The schema with Identity's catalogue."""
 HYPERVISORS = frozenset({"nova", "nova_api"})
@@ -98,6 +99,29 @@ async def wait_for_server(hosts: Hosts, candidates: Iterable[str], say: Say) -> 
             where="the cluster",
             todo="`quorate status` shows the reason.",
         ) from None
+
+
+async def wait_for_joiners(hosts: Hosts, candidates: Iterable[str], say: Say) -> None:
+    """Waits while a server of a Galera cluster gets its data. A change of a table would make the transfer fail.
+
+    Raises:
+        HostError: a server is still starting after an hour.
+    """
+    deadline, announced = time.monotonic() + TRANSFER_TIMEOUT, False
+    for name in candidates:
+        host = await hosts.host(name)
+        while (await host.run("systemctl", "is-active", UNIT, check=False)).stdout.strip() == "activating":
+            if time.monotonic() > deadline:
+                raise HostError(
+                    f"MariaDB is still starting after {TRANSFER_TIMEOUT:g} s",
+                    where=name,
+                    means="No table was changed, because that would interrupt its state transfer.",
+                    todo="Run `quorate apply` again when `quorate status` shows all servers as healthy.",
+                )
+            if not announced:
+                say("waiting until all servers of the database have its data")
+                announced = True
+            await asyncio.sleep(1)
 
 
 async def _resources(hosts: Hosts, names: Iterable[str]) -> frozenset[tuple[str, str, str]]:

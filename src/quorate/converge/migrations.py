@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from quorate.converge import locks
-from quorate.converge.databases import CLIENT, create_database, sql_state, wait_for_server, why_no_sql
+from quorate.converge.databases import CLIENT, create_database, sql_state, wait_for_joiners, wait_for_server, why_no_sql
 from quorate.converge.obstacle import Obstacle
 from quorate.converge.step import Phase, Step, View
 from quorate.errors import HostError, Refused
@@ -81,6 +81,7 @@ class Migrate:
         await locks.run_locked(host, name, "true", timeout=MIGRATE_TIMEOUT)
         _, heads = release(self.schema, self.host, view)
         server = await wait_for_server(hosts, self.candidates, say)
+        await wait_for_joiners(hosts, self.candidates, say)
         if used := await self._mark_first_migration(server, heads, say):
             await self._stop_service(hosts, host, say)
         as_user = ("runuser", "--user", self.schema.user, "--")
