@@ -5,6 +5,7 @@ folders      a folder on this machine
 remotes      another machine, over SFTP or in S3
 catalogue    the backups in a folder, and whether each is complete and unchanged
 signed       signed descriptions: only backups by an owner of the key are accepted
+lost         the backups of databases that were lost with their hosts
 making       makes a backup
 logs         copies the changes after a backup: MariaDB's binary logs
 images       the images, each stored once

@@ -4,6 +4,7 @@
     CLUSTER/TIME/backup.json    its signed description; written last, so a folder without one is incomplete
     CLUSTER/TIME/logs.json      a signed list of the parts of binary logs; replaced whenever one is added
     CLUSTER/TIME/binlog.*.age   these parts: the changes from this backup until the next one (`logs`)
+    CLUSTER/TIME/verified.json  a node has restored and checked this backup
 
 Delete the folders of the oldest backups first. Those that remain have everything that they need.
 """
@@ -22,6 +23,10 @@ __all__ = ["Backup", "Position", "Unusable", "before", "describe", "latest", "mo
 DATA, DESCRIPTION = "database.age", "backup.json"
 Rows = Mapping[str, Mapping[str, int]]
 """The number of rows, by database and table."""
+
+
+class Incomplete(Unusable):
+    """A backup has no description."""
 
 
 @dataclass(frozen=True)
@@ -44,6 +49,8 @@ class Backup:
     """Counted at the moment of the backup. None if that failed."""
     position: Position | None = None
     """Its last commit. None if the server wrote no binary logs."""
+    installations: tuple[int, ...] = ()
+    """Its own, then those that were restored into it (`node/installations.py`). Earlier releases named none."""
 
     @property
     def path(self) -> str:
@@ -61,9 +68,9 @@ def moment(time: float) -> str:
     return datetime.fromtimestamp(time, UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
 
 
-def new_name() -> str:
-    """The name of a backup that begins now."""
-    return datetime.now(UTC).strftime("%Y%m%dT%H%M%SZ")
+def new_name(time: float | None = None) -> str:
+    """The name of a backup that begins at this time; by default now."""
+    return (datetime.now(UTC) if time is None else datetime.fromtimestamp(time, UTC)).strftime("%Y%m%dT%H%M%SZ")
 
 
 def describe(backup: Backup, key: bytes) -> bytes:
@@ -80,10 +87,11 @@ async def read(target: Target, cluster: str, name: str, key: bytes) -> Backup:
     except FileNotFoundError:
         is_there = name in await target.names(cluster)
         what = "this backup is incomplete: it was interrupted, or is still being made" if is_there else "no such backup"
-        raise Unusable(what, where=where, todo=ANOTHER) from None
+        raise Incomplete(what, where=where, todo=ANOTHER) from None
     content = unseal(text, key, where, by_schedule=True)
     position = content.pop("position", None)
-    backup = Backup(**content, position=position and Position(**position))
+    installations = tuple(content.pop("installations", ()))
+    backup = Backup(**content, position=position and Position(**position), installations=installations)
     try:
         size = await target.size(f"{path}/{DATA}")
     except FileNotFoundError:
@@ -97,6 +105,18 @@ async def read(target: Target, cluster: str, name: str, key: bytes) -> Backup:
 async def names(target: Target, cluster: str) -> list[str]:
     """The names of all backups, oldest first, incomplete ones included."""
     return await target.names(cluster)
+
+
+async def read_all(target: Target, cluster: str, key: bytes) -> dict[str, Backup | Unusable]:
+    """By name, oldest first: each backup, or the reason why it can't be used."""
+    found: dict[str, Backup | Unusable] = {}
+    seen = await target.view(cluster, DESCRIPTION)
+    for name in await names(seen, cluster):
+        try:
+            found[name] = await read(seen, cluster, name, key)
+        except Unusable as error:
+            found[name] = error
+    return found
 
 
 async def latest(target: Target, cluster: str, key: bytes) -> Backup:

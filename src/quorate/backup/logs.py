@@ -33,7 +33,7 @@ from quorate.hosts.streams import stream
 from quorate.node.changes import INDEX, Log, Part, Position, missing, plain, since
 from quorate.node.rclone import PARTIAL
 
-PROGRAM = node.program("logs", "binary_log", "marks", "backup")
+PROGRAM = node.program("logs", "binary_log", "marks", "backup", "installations")
 STALLED = 300.0
 """Seconds without data from the server."""
 
@@ -53,6 +53,8 @@ class Running:
     """They have all commits until then."""
     has_marks: bool = False
     """Whether the server belongs to a Galera cluster."""
+    installations: tuple[int, ...] = ()
+    """Its own, then those that were restored into it (`node/installations.py`)."""
 
     async def position(self, log: str, end: int) -> Position | None:
         """A place in one of these logs. Raises HostError."""
@@ -96,7 +98,13 @@ async def running(host: Host, socket: str) -> Running:
     with explained(host):
         found = await host.python(PROGRAM, {"do": "list", "socket": socket})
     logs = tuple(Log(**each) for each in found["logs"])
-    return Running(host, found["folder"], logs, found["time"], found["has_marks"])
+    return Running(host, found["folder"], logs, found["time"], found["has_marks"], tuple(found["installations"]))
+
+
+async def enrol(host: Host, socket: str, restored: Sequence[int] = ()) -> tuple[int, ...]:
+    """Stores the server's installation, and those whose data it has got. Returns all of them. Raises HostError."""
+    with explained(host):
+        return tuple(await host.python(PROGRAM, {"do": "enrol", "socket": socket, "restored": restored}))
 
 
 async def locate(servers: Sequence[Running], position: Position | None) -> tuple[Running, Position] | None:

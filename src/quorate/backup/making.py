@@ -22,7 +22,7 @@ async def make(host: Host, socket: str, target: Target, cluster: str, key: bytes
 
     The changes since the backup before are added to that one. So all moments until the new backup can be restored.
     """
-    name = new_name()
+    installations, name = await logs.enrol(host, socket), new_name()
     # The program on the node waits longer than this side, which knows the reason.
     request = {"socket": socket, "key": age.public(key), "patience": PATIENCE * 1.5}
     size, hash_, shown = 0, hashlib.sha256(), 1
@@ -44,7 +44,7 @@ async def make(host: Host, socket: str, target: Target, cluster: str, key: bytes
     position = answer.pop("position")
     server = await logs.running(host, socket) if position else None
     last = await server.position(*position) if server else None
-    backup = Backup(name=name, cluster=cluster, **answer, position=last)
+    backup = Backup(name=name, cluster=cluster, **answer, position=last, installations=installations)
     if server:
         await _complete_last(server, target, cluster, key, say)
         await logs.begin(target, backup, key)

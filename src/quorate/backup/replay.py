@@ -10,7 +10,7 @@ from collections.abc import AsyncGenerator, Callable, Sequence
 from dataclasses import dataclass
 
 from quorate import node
-from quorate.backup import catalogue, logs
+from quorate.backup import catalogue, logs, lost
 from quorate.backup.catalogue import Backup, moment
 from quorate.backup.failures import explained
 from quorate.backup.logs import Running
@@ -43,18 +43,9 @@ async def last(target: Target, cluster: str, key: bytes, servers: Sequence[Runni
 
     Later backups are of the server that runs now, which was set up in its place. Raises Unusable.
     """
-    view = await target.view(cluster, catalogue.DESCRIPTION)
-    for name in reversed(await catalogue.names(view, cluster)):
-        if catalogue.DESCRIPTION in await view.names(f"{cluster}/{name}"):
-            backup = await catalogue.read(view, cluster, name, key)
-            if await logs.locate(servers, backup.position) is None:
-                return backup, (await logs.copied(target, backup, key)).time
-    raise Unusable(
-        "there is no backup of an earlier server",
-        where=str(target.folder),
-        means="The running server has all changes since the first backup.",
-        todo="Name the moment to restore: `--at TIME`.",
-    )
+    found = await catalogue.read_all(target, cluster, key)
+    backup = lost.choose(found, servers[0].installations, str(target.folder))
+    return backup, (await logs.copied(target, backup, key)).time
 
 
 async def steps(target: Target, backup: Backup, key: bytes, servers: Sequence[Running], until: float) -> list[Step]:

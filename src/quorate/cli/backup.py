@@ -31,6 +31,7 @@ from quorate.cli.backup_site import (
     choose,
     hosts_of,
     key_of,
+    mention_lost,
     open_site,
     readable,
     rows_in,
@@ -117,18 +118,7 @@ def list_(file: ClusterFile = DEFAULT_FILE, source: From = None, output: Output 
     """List the backups, oldest first. Exit status 1 if there is no usable one."""
     site = open_site(file)
     target, key = open_target(site, source), key_of(site)
-
-    async def look() -> list[tuple[str, Backup | Unusable]]:
-        found: list[tuple[str, Backup | Unusable]] = []
-        seen = await target.view(site.cluster.name, catalogue.DESCRIPTION)
-        for name in await catalogue.names(seen, site.cluster.name):
-            try:
-                found.append((name, await catalogue.read(seen, site.cluster.name, name, key)))
-            except Unusable as error:
-                found.append((name, error))
-        return found
-
-    found = asyncio.run(look())
+    found = list(asyncio.run(catalogue.read_all(target, site.cluster.name, key)).items())
     if output is Format.JSON:
         print(json.dumps([_as_json(*each) for each in found], indent=2))
     elif not found:
@@ -143,6 +133,7 @@ def list_(file: ClusterFile = DEFAULT_FILE, source: From = None, output: Output 
         for name, each in found:
             if isinstance(each, Unusable):
                 print(f"{name} can't be used: {each.what}")
+        mention_lost([each for _, each in found if isinstance(each, Backup)])
     raise typer.Exit(0 if any(isinstance(each, Backup) for _, each in found) else 1)
 
 

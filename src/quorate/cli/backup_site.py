@@ -3,13 +3,13 @@
 import asyncio
 import contextlib
 import fcntl
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from quorate.backup import catalogue
+from quorate.backup import catalogue, lost
 from quorate.backup import logs as binary_logs
 from quorate.backup.catalogue import Backup, Rows
 from quorate.backup.targets import Target
@@ -76,6 +76,17 @@ async def choose(site: Site, target: Target, name: str | None, key: bytes, until
         todo = "Leave out the name. Then the right backup is chosen."
         raise InputError(f"backup {found.name} is newer: it has the data of {found.moment}", where="--at", todo=todo)
     return found
+
+
+def mention_lost(backups: Sequence[Backup]) -> None:
+    """Names the backups of lost hosts whose data isn't in the latest backup."""
+    if backups and (running := backups[-1].installations):
+        for installation, last in lost.ends(backups, running).items():
+            if installation not in running:
+                print(
+                    f"{lost.describe(last)} is the last backup of an earlier database. No later backup is known to "
+                    f"have its data, so `keep` deletes none of its backups. `quorate restore --at latest` restores it."
+                )
 
 
 def hosts_of(site: Site) -> tuple[str, ...]:

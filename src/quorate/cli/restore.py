@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import dataclasses
 import enum
+import sys
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -14,7 +15,7 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
-from quorate.backup import catalogue, logs, replay, selection
+from quorate.backup import catalogue, logs, lost, replay, selection
 from quorate.backup.catalogue import Backup, Unusable
 from quorate.backup.logs import Running
 from quorate.backup.scratch import Comparison, Scratch
@@ -31,6 +32,7 @@ from quorate.cli.backup_site import (
     beside,
     choose,
     key_of,
+    mention_lost,
     open_site,
     running_servers,
 )
@@ -39,7 +41,7 @@ from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
 from quorate.converge import restored_accounts
-from quorate.errors import HostError, InputError, Refused
+from quorate.errors import HostError, InputError, QuorateError, Refused
 from quorate.hosts import Hosts
 from quorate.live import active_on
 from quorate.services.database import NAME, SOCKET
@@ -98,15 +100,12 @@ def restore(
     if into and (databases or tables):
         todo = f"Leave out `--{'database' if databases else 'table'}`."
         raise InputError("a second server always has all databases", where="--into", todo=todo)
-    if name and at == LATEST:
-        todo = "Leave out the name. Then the right backup is chosen."
-        raise InputError("`latest` isn't a moment of a certain backup", where="--at", todo=todo)
     site = open_site(file)
     target, key = open_target(site, source), key_of(site)
     end: float | None
     if at == LATEST:
         site.enter()
-        chosen, end = asyncio.run(_last(site, target, key))
+        chosen, end = asyncio.run(_last(site, target, name, key))
         print(f"Restore everything until {catalogue.moment(end)}: backup {chosen.name}, and the changes after it")
     else:
         end = until.timestamp() if until else None
@@ -130,9 +129,17 @@ async def _mention_changes(target: Target, chosen: Backup, key: bytes) -> None:
     with contextlib.suppress(Unusable):
         if (copied := await logs.copied(target, chosen, key)).parts:
             print(f"Later changes aren't restored. They were copied until {catalogue.moment(copied.time)}: see `--at`.")
+    mention_lost(await _usable(target, chosen.cluster, key))
 
 
-async def _last(site: Site, target: Target, key: bytes) -> tuple[Backup, float]:
+async def _usable(target: Target, cluster: str, key: bytes) -> list[Backup]:
+    return [each for each in (await catalogue.read_all(target, cluster, key)).values() if isinstance(each, Backup)]
+
+
+async def _last(site: Site, target: Target, name: str | None, key: bytes) -> tuple[Backup, float]:
+    if name:
+        chosen = await choose(site, target, name, key)
+        return chosen, (await logs.copied(target, chosen, key)).time
     async with site.hosts() as hosts:
         return await replay.last(target, site.cluster.name, key, await running_servers(hosts, site))
 
@@ -171,6 +178,7 @@ class _Restoring:
                 _show(chosen, found, selected.databases)
             if not yes:
                 typer.confirm(f"Replace these {'tables' if tables else 'databases'}?", abort=True)
+            asyncio.run(self._copy_changes())
             kept = asyncio.run(self._exchange(node, selected))
         finally:
             asyncio.run(self._clear(node))
@@ -179,6 +187,10 @@ class _Restoring:
             print(f"  The replaced data is kept as {old}")
         if kept:
             print("`quorate backup clean` deletes it.")
+        if not tables and {*selected.databases} == found.backup.keys():
+            asyncio.run(self._note_origin(node))
+        if not asyncio.run(self._copy_changes()):
+            print("Later changes can't be restored until the next backup. Run `quorate backup`.")
         if restored_accounts.TABLE in selected and (before := kept.get(restored_accounts.TABLE[0])):
             asyncio.run(self._restart_services(node, before))
         if backup_extras.IMAGE_TABLE in selected:
@@ -207,6 +219,31 @@ class _Restoring:
             stamp = time.strftime("%Y%m%d_%H%M%S", time.gmtime())
             with progress().phase(f"Replace {selected}"):
                 return await scratch.exchange(selected.databases, stamp, selected.tables)
+
+    async def _copy_changes(self) -> bool:
+        """Copies the changes after the latest backup, because a large restore makes MariaDB delete its older logs.
+
+        False if the server no longer has all of them.
+        """
+        try:
+            async with self.site.hosts() as hosts:
+                servers = await running_servers(hosts, self.site)
+                latest = await catalogue.latest(self.target, self.chosen.cluster, self.key)
+                if latest.position:
+                    await logs.copy(servers, self.target, latest, self.key)
+        except logs.Gap:
+            return False
+        except QuorateError as error:  # such as a target that is read-only
+            print(f"The latest changes weren't copied to the backups: {error}", file=sys.stderr)
+        return True
+
+    async def _note_origin(self, node: str) -> None:
+        """From now on, new backups can replace those of the restored installation."""
+        backups = await _usable(self.target, self.chosen.cluster, self.key)
+        async with self.site.hosts() as hosts:
+            host = await hosts.host(node)
+            origin = lost.installation(self.chosen, backups, await logs.enrol(host, SOCKET))
+            await logs.enrol(host, SOCKET, (origin, *self.chosen.installations[1:]))
 
     async def _restart_services(self, node: str, before: str) -> None:
         """Restarts the services that would reject all clients, because their own accounts were replaced."""

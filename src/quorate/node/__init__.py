@@ -58,6 +58,7 @@ scheduled_backup
 scheduled_logs  copies the latest changes of the database into the folder of the latest backup
 scheduled_images
                 copies new images to the backups
+retention       which scheduled backups are deleted
 verification    restores a scheduled backup each week, as a test
 schedule        what these share: the configuration, the target and the results
 turns           which server of a Galera cluster works for them
@@ -83,6 +84,7 @@ backup          sends an encrypted copy of the running database
 logs            lists the database's binary logs, and sends parts of them, encrypted
 binary_log      the format of these logs; other programs import it
 marks           the same place in the logs of all servers of a Galera cluster; other programs import it
+installations   tells the running database from a lost one; other programs import it
 changes         which parts of these logs a target lacks; Quorate itself uses it, too
 images          reads and writes the files of images, encrypted on their way
 rclone          the command that stores backups on other machines

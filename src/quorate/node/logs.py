@@ -1,9 +1,10 @@
 """Reads the binary logs of the running server. The request is one line of JSON on stdin. `do` is one of:
 
-    list   the logs, oldest first: name, time of creation, and the end of the last commit
+    list   the logs, oldest first: name, time of creation, and the end of the last commit; and the installations
     read   send a part of a log to standard output, compressed and encrypted
     mark   the same place in the logs of all servers of a Galera cluster: the end of the last one of some logs
     find   the place with such a mark
+    enrol  store the ID of this installation, and those that were `restored` into it (`installations`)
 
 Each part starts with the beginning of its log, which describes the format. So it is a valid log of its own.
 
@@ -12,6 +13,7 @@ The answer to `read` is the last line on stderr: without it, the part is incompl
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import shutil
@@ -22,12 +24,14 @@ import time
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
+    from collections.abc import Iterable
     from typing import IO, Any
 
-    from quorate.node import backup, binary_log, marks
+    from quorate.node import backup, binary_log, installations, marks
 else:  # sent along
     import backup
     import binary_log
+    import installations
     import marks
 
 STATE = "SET wsrep_sync_wait = 1; SELECT @@log_bin, COALESCE(@@log_bin_basename, ''), @@wsrep_on; "
@@ -42,7 +46,9 @@ def main() -> None:
         if request["do"] == "read":
             print(json.dumps(read(request)), file=sys.stderr, flush=True)
         elif request["do"] == "list":
-            print(json.dumps(list_(request["socket"])))
+            print(json.dumps({**list_(request["socket"]), "installations": installations_of(request["socket"])}))
+        elif request["do"] == "enrol":
+            print(json.dumps(enrol(request["socket"], request["restored"])))
         elif request["do"] == "mark":
             print(json.dumps(marks.mark(request["folder"], request["logs"])))
         else:
@@ -68,6 +74,17 @@ def list_(socket: str) -> dict[str, Any]:
         if name == last:
             break
     return {"time": now, "folder": folder, "logs": logs, "has_marks": is_galera == "1"}
+
+
+def installations_of(socket: str) -> list[int]:
+    """The running installation, then those that were restored into it."""
+    return installations.read(functools.partial(ask, socket))
+
+
+def enrol(socket: str, restored: Iterable[int] = ()) -> list[int]:
+    """The same, and stores them."""
+    installations.store(functools.partial(ask, socket), restored)
+    return installations_of(socket)
 
 
 def created(folder: str, name: str) -> int:

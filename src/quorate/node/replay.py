@@ -110,7 +110,8 @@ class Client:
 
     def run(self, path: str, name: str) -> None:
         """Sends the statements of a log."""
-        command = ("mariadb-binlog", "--no-defaults", path)
+        # The order of the log counts. A server doesn't require its GTIDs to rise, but this program would.
+        command = ("mariadb-binlog", "--no-defaults", "--skip-gtid-strict-mode", path)
         done = subprocess.run(command, stdout=self._session.stdin, stderr=subprocess.PIPE)
         if done.returncode:
             reason = self._end() or done.stderr.decode(errors="replace").strip()

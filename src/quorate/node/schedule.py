@@ -54,6 +54,7 @@ class Schedule:
             self.settings: dict[str, Any] = json.load(file)
         self.folder, self.patience = folder, patience
         self.socket: str = self.settings.get("socket", "")  # that of the database
+        self.is_s3: bool = self.settings["options"]["type"] == "s3"
         self.key, self.signing = self.text("public-key"), self.text("signing-key")
         options = {
             **self.settings["options"],
@@ -128,14 +129,32 @@ class Schedule:
                 sender.kill()
 
     def texts(self, name: str, *files: str) -> dict[str, bytes]:
-        """Those of these small files that a backup has."""
+        """Those of these small files that a backup has. Without a name, they are patterns for all backups."""
         with tempfile.TemporaryDirectory() as folder:
             self.ask("copy", *(f"--include=/{file}" for file in files), self.at(name), folder)
             found = {}
-            for file in os.listdir(folder):
-                with open(os.path.join(folder, file), "rb") as content:
-                    found[file] = content.read()
+            for path in (os.path.join(inner, file) for inner, _, names in os.walk(folder) for file in names):
+                with open(path, "rb") as content:
+                    found[os.path.relpath(path, folder)] = content.read()
             return found
+
+    def delete(self, name: str) -> None:
+        """Deletes a backup, its description first. Not with `purge`, which also deletes earlier versions in S3."""
+        self.ask("delete", f"--include=/{DESCRIPTION}", self.at(name))
+        self.ask("delete", self.at(name))
+        if not self.is_s3:
+            self.ask("rmdirs", self.at(name))
+
+    def abort_uploads(self) -> None:
+        """S3 keeps the parts of an interrupted upload. Those older than a day go, if the access key permits that."""
+        if not self.is_s3:
+            return
+        with contextlib.suppress(backup.Failed, ValueError):
+            # Rclone takes a folder's name as a prefix, which also matches other clusters.
+            for bucket, uploads in json.loads(self.ask("backend", "list-multipart-uploads", self.at())).items():
+                for path in (f"target:{bucket}/{each['Key']}" for each in uploads):
+                    if path.startswith((f"{self.at()}/", f"{self.at()}.images/")):
+                        self.ask("cleanup", path)
 
     def store(self, path: str, program: str, request: Mapping[str, object]) -> dict[str, Any]:
         """Sends the output of a program to a file in the target, and returns the program's answer.
@@ -170,10 +189,9 @@ class Schedule:
         """Writes a signed description. It appears under its name only when it is complete."""
         whole = {"format": FORMAT, "key": self.key, **content}
         text = json.dumps({**whole, "signature": self.sign(whole)}, indent=1).encode()
-        is_atomic = self.settings["options"]["type"] == "s3"
-        first = path if is_atomic else path + rclone.PARTIAL
+        first = path if self.is_s3 else path + rclone.PARTIAL
         self.ask("rcat", first, content=text)
-        if not is_atomic:
+        if not self.is_s3:
             self.ask("moveto", first, path)
 
     def opened(self, text: bytes) -> dict[str, Any]:

@@ -4,12 +4,12 @@ Only the node with the running database does anything; in a Galera cluster, one 
 is due depends on the latest one in the target, so the schedule goes on after a failover, and a missed backup is made as
 soon as possible.
 
-After each new backup the node deletes old ones with a signature of the schedule, and what is left of interrupted ones.
-Once a week it verifies the new one (`verification`). `scheduled_logs` copies the changes, and `scheduled_images` the
-images.
+Once a week the node verifies the new backup (`verification`). Then it deletes old ones (`retention`), and what is left
+of interrupted ones. `scheduled_logs` copies the changes, and `scheduled_images` the images. If changes are missing, a
+backup is due earlier.
 
 Arguments: the folder with the configuration and the keys; and a file for the result, which `quorate status` reads. The
-result of the last verification is beside it.
+results of the last verification and of the last copy of changes are beside it.
 """
 
 from __future__ import annotations
@@ -23,12 +23,13 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import Any
 
-    from quorate.node import backup, logs, marks, turns, verification
+    from quorate.node import backup, logs, marks, retention, turns, verification
     from quorate.node.schedule import DATA, DESCRIPTION, Schedule, moment, read, recorded
 else:  # in the same folder
     import backup
     import logs
     import marks
+    import retention
     import turns
     import verification
     from schedule import DATA, DESCRIPTION, Schedule, moment, read, recorded
@@ -39,7 +40,11 @@ EARLY = 150
 """Seconds that a backup may be early, so that it isn't late by the whole interval of the timer."""
 TURN = 600
 """Seconds that each server of a Galera cluster leaves to the one before it, from when it first found a backup due."""
-VERIFIED = "backup-verified.json"
+AFTER_GAP = 3600
+"""Seconds from a backup to the next one, at most, if the changes after it are incomplete."""
+VERIFIED, CHANGES = "backup-verified.json", "backup-logs.json"
+GOOD = "verified.json"
+"""In the folder of a backup that a node has verified."""
 
 
 def main(folder: str, result: str) -> None:
@@ -49,11 +54,14 @@ def main(folder: str, result: str) -> None:
     verification.clear(schedule)
     if (turn := turns.turn(schedule)) is None:
         return
-    every = schedule.settings["every"] - EARLY
+    every = schedule.settings["every"]
+    if gap := read(os.path.join(os.path.dirname(result), CHANGES)).get("gap"):
+        every = min(every, AFTER_GAP) if moment(gap) >= known.get("latest", 0) else every
+    every -= EARLY
     if 0 <= now - known.get("latest", 0) < every or (known.get("problem") and 0 <= now - known["tried"] < RETRY):
         return
     verified = os.path.join(os.path.dirname(result), VERIFIED)
-    last, key = read(verified), ""
+    last, key, made = read(verified), "", None
     with recorded(result, known):
         found = schedule.complete()
         known["latest"] = moment(found[-1]) if found else 0
@@ -62,28 +70,33 @@ def main(folder: str, result: str) -> None:
             return
         is_turn_of_others = 0 <= now - known.setdefault("due", now) < turn * TURN
         if not is_turn_of_others and (name := turns.begin(schedule)):
-            key, public = verification.new_key() if verification.is_due(schedule, last) else ("", "")
+            is_due = verification.is_due(schedule, last) or lacks_verified(schedule)
+            key, public = verification.new_key() if is_due else ("", "")
             made = make(schedule, name, [public] if key else [])
             known["latest"] = moment(name)
             del known["due"]
-            prune(schedule)
-    if key:
+    if made and key:
         with recorded(verified, last):
             verification.verify(schedule, made, key)
+            schedule.write(schedule.at(made["name"], GOOD), {"verified": made["name"]})
             last["latest"] = time.time()
+    if made:
+        with recorded(result, known):
+            prune(schedule, made["installations"][0])
 
 
 def make(schedule: Schedule, name: str, more_keys: list[str]) -> dict[str, Any]:
     """Makes a backup, and returns its description. An incomplete one is deleted."""
     try:
+        installations = logs.enrol(schedule.socket)
         request = {"socket": schedule.socket, "more_keys": more_keys}
         answer = schedule.store(schedule.at(name, DATA), backup.__file__, request)
         answer["position"] = position(schedule.socket, answer["position"])
-        content = {"name": name, "cluster": schedule.settings["cluster"], **answer}
+        content = {"name": name, "cluster": schedule.settings["cluster"], "installations": installations, **answer}
         schedule.write(schedule.at(name, DESCRIPTION), content)
     except BaseException:
         with contextlib.suppress(backup.Failed, OSError):
-            schedule.ask("purge", schedule.at(name))
+            schedule.delete(name)
         raise
     return content
 
@@ -100,21 +113,36 @@ def position(socket: str, last: list[Any] | None) -> dict[str, Any] | None:
     return None
 
 
-def prune(schedule: Schedule) -> None:
-    """Deletes old backups of the schedule, but never the latest two: changes may still be added to both."""
+def saved(schedule: Schedule) -> list[retention.Saved]:
+    """All complete backups, oldest first."""
+    texts, found = schedule.texts("", f"*/{DESCRIPTION}", f"*/{GOOD}"), []
+    for name in schedule.names():
+        if (text := texts.get(f"{name}/{DESCRIPTION}")) is not None:
+            content = schedule.opened(text)
+            is_own = content.get("name") == name
+            is_verified = schedule.opened(texts.get(f"{name}/{GOOD}", b"")).get("verified") == name
+            named = content.get("installations", ()) if is_own else ()
+            found.append(retention.Saved(name, moment(name), is_own, named, is_verified))
+    return found
+
+
+def lacks_verified(schedule: Schedule) -> bool:
+    """Whether old backups wait for a verification before they can be deleted."""
+    running = logs.installations_of(schedule.socket)[0]
+    return bool(schedule.settings["keep"]) and not retention.last_verified(saved(schedule), running)
+
+
+def prune(schedule: Schedule, running: int) -> None:
+    """Deletes old backups, also incomplete ones, as a failover leaves them."""
+    schedule.abort_uploads()
     if keep := schedule.settings["keep"]:
-        latest = schedule.complete()[-2:]
-        for name in schedule.names():
-            if time.time() - moment(name) > keep and name not in latest and is_unneeded(schedule, name):
-                schedule.ask("purge", schedule.at(name))
-
-
-def is_unneeded(schedule: Schedule, name: str) -> bool:
-    """Whether a backup was made by the schedule, on any node; or is incomplete, for example after a failover."""
-    files = schedule.ask("lsf", schedule.at(name)).decode().splitlines()
-    if DESCRIPTION in files:
-        return schedule.opened(schedule.ask("cat", schedule.at(name, DESCRIPTION))).get("name") == name
-    return bool(files)
+        backups, before = saved(schedule), time.time() - keep
+        incomplete = {name for name in schedule.names() if moment(name) < before} - {each.name for each in backups}
+        for name in retention.unneeded(backups, running, before):
+            schedule.delete(name)
+        for name in incomplete:
+            if DESCRIPTION not in schedule.ask("lsf", schedule.at(name)).decode().splitlines():  # or has just ended
+                schedule.delete(name)
 
 
 if __name__ == "__main__":

@@ -59,13 +59,26 @@ class Backup:
         return self.parts[-1].position if self.parts else self.position
 
 
+class Gap(backup.Failed):
+    """The server no longer has all changes after a backup."""
+
+    def __init__(self, name: str) -> None:
+        super().__init__(f"the binary logs don't have all changes since backup {name}. The next backup helps")
+        self.name = name
+
+
 def main(folder: str, result: str) -> None:
     """Copies the changes if the database runs here, and no other host has copied them lately."""
     schedule, known = Schedule(folder, PATIENCE), read(result)
     turn = turns.turn(schedule)
     if turn is not None and not 0 <= time.time() - known.get("latest", 0) < turn * TURN:
         with recorded(result, known):
-            known["latest"] = copy(schedule, turn * TURN)
+            known.pop("gap", None)
+            try:
+                known["latest"] = copy(schedule, turn * TURN)
+            except Gap as gap:
+                known["gap"] = gap.name  # for `scheduled_backup`
+                raise
 
 
 def copy(schedule: Schedule, age: float = 0) -> float:
@@ -83,7 +96,7 @@ def copy(schedule: Schedule, age: float = 0) -> float:
     if not latest.parts and (previous := next(found, None)):
         add(schedule, previous, server)  # if changes are missing, only moments before the latest backup are lost
     if not add(schedule, latest, server):
-        raise backup.Failed(f"the binary logs don't have all changes since backup {latest.name}. The next backup helps")
+        raise Gap(latest.name)
     return float(server["time"])
 
 

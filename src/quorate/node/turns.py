@@ -54,7 +54,7 @@ def begin(schedule: Schedule) -> str | None:
     name = time.strftime(NAME, time.gmtime(now))
     schedule.write(schedule.at(name, BEGUN), {"name": name, "host": host})
     if _others(schedule, host):
-        schedule.ask("purge", schedule.at(name))
+        schedule.delete(name)
         return None
     return name
 

@@ -59,7 +59,7 @@ def schedule(
     address = f"{database.vip.ip}:{database.port}"
     own = {host: _configuration(settings, host, address, states or {}) for host in database.on}
     programs = (
-        *("scheduled_backup", "verification", "scratch"),
+        *("scheduled_backup", "verification", "scratch", "retention", "installations"),
         *("scheduled_logs", "changes", "logs", "marks", "turns", "galera_servers"),
     )
     return _part(database.backup, own, programs, _units(server))

@@ -112,16 +112,12 @@ def test_everything_that_was_copied_from_a_lost_server_comes_back(
     asyncio.run(copy(sshd, server, target, made, key))
     server.ask("INSERT INTO keystone.project VALUES (11, 'later')")
 
-    async def last(server: Server) -> tuple[Backup, float]:
-        async with scratch_of(sshd, server) as scratch:
-            return await replay.last(target, "lab", key, [await logs.running(scratch.host, scratch.live)])
-
     with pytest.raises(Unusable, match="there is no backup of an earlier server"):
-        asyncio.run(last(server))
+        asyncio.run(last(sshd, server, target, key))
     next_second()
     with mariadb.running("--no-defaults", *options()) as new:
         assert asyncio.run(backed_up(sshd, new, target, key)).name > made.name
-        found, until = asyncio.run(last(new))
+        found, until = asyncio.run(last(sshd, new, target, key))
         assert (found, until) == (made, asyncio.run(logs.copied(target, made, key)).time)
 
         async def restore() -> None:
@@ -132,6 +128,39 @@ def test_everything_that_was_copied_from_a_lost_server_comes_back(
 
         asyncio.run(restore())
         assert new.ask("SELECT name FROM keystone.project WHERE id >= 10") == ["copied"]
+
+
+async def last(sshd: Sshd, server: Server, target: Target, key: bytes) -> tuple[Backup, float]:
+    async with scratch_of(sshd, server) as scratch:
+        return await replay.last(target, "lab", key, [await logs.running(scratch.host, scratch.live)])
+
+
+def test_deleted_logs_are_no_lost_server(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
+    """Neither on the first hosts, nor on those in their place."""
+    made = asyncio.run(backed_up(sshd, server, target, key))
+    server.ask("RESET MASTER")
+    with pytest.raises(Unusable, match="there is no backup of an earlier server"):
+        asyncio.run(last(sshd, server, target, key))
+    next_second()
+    with mariadb.running("--no-defaults", *options()) as new:
+        asyncio.run(backed_up(sshd, new, target, key))
+        new.ask("RESET MASTER")
+        assert asyncio.run(last(sshd, new, target, key))[0] == made
+
+
+def test_an_installation_survives_new_system_tables(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
+    made = asyncio.run(backed_up(sshd, server, target, key))
+    next_second()
+    aria = "SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = 'mysql' AND ENGINE = 'Aria'"
+    server.ask("".join(f"ALTER TABLE mysql.{table} FORCE;" for table in server.ask(aria)))  # as in an upgrade
+    assert asyncio.run(backed_up(sshd, server, target, key)).installations == made.installations != ()
+
+
+def test_changes_come_back_although_their_numbers_fall(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
+    asyncio.run(backed_up(sshd, server, target, key))
+    server.ask("SET gtid_seq_no = 900; INSERT INTO keystone.project VALUES (10, 'first')")
+    server.ask("SET gtid_seq_no = 800; INSERT INTO keystone.project VALUES (11, 'second')")
+    assert asyncio.run(names_at(sshd, server, target, key, next_second())) == ["first", "second"]
 
 
 def test_missing_and_damaged_changes_are_named(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:

@@ -9,11 +9,13 @@ import sys
 import time
 from pathlib import Path
 
+import boto3
 import pytest
+from tests import mariadb
 from tests.mariadb import Server
 from tests.programs import need
-from tests.unit.backup.conftest import ROWS
-from tests.unit.backup.test_remotes import over_ssh
+from tests.unit.backup.conftest import ROWS, options
+from tests.unit.backup.test_remotes import in_s3, over_ssh, s3
 from tests.unit.hosts.conftest import Sshd
 
 from quorate.backup import catalogue
@@ -22,9 +24,13 @@ from quorate.backup.signed import Unusable, seal, unseal
 from quorate.backup.targets import Target
 from quorate.cli.backup_target import open_target
 from quorate.cli.site import Site
+from quorate.cluster.backup_places import parse
 from quorate.converge.files import write
 from quorate.credentials import age
-from quorate.services.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT
+from quorate.node import installations
+from quorate.services.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT, VERIFIED_RESULT
+
+__all__ = ["s3"]
 
 HOUR = 3600
 
@@ -112,6 +118,63 @@ def test_a_backup_is_made_when_it_is_due(tmp_path: Path, site: Site, server: Ser
     names = sorted(each.name for each in vault.iterdir())
     assert names[:2] == ["20260702T000000Z", "20260703T000000Z"]
     assert len(names) == 5
+
+
+def aged(site: Site, folder: Path, name: str, **changes: object) -> None:
+    """Moves a backup into the past."""
+    folder = folder.rename(folder.with_name(name))
+    for file, key in (("backup.json", "name"), ("verified.json", "verified")):
+        if (folder / file).exists():
+            resign(site, folder / file, json.loads((folder / file).read_text()) | {key: name} | changes)
+
+
+def test_new_hosts_keep_the_backups_of_lost_ones_until_a_restore(tmp_path: Path, site: Site, server: Server) -> None:
+    vault, days = tmp_path / "vault" / "small", (f"202607{day:02}T000000Z" for day in range(1, 9))
+
+    def back_up(node: Node) -> list[str]:
+        """The days of all backups afterwards."""
+        node.path(RESULT).unlink(missing_ok=True)
+        node.path(VERIFIED_RESULT).unlink(missing_ok=True)
+        assert node.tick() == ""
+        aged(site, max(vault.iterdir()), next(days))
+        return sorted(each.name[7] for each in vault.iterdir())
+
+    back_up(Node(tmp_path / "a", site, server.socket))
+    (lost,) = found(site)[0].installations
+    with mariadb.running("--no-defaults", *options()) as new:
+        node = Node(tmp_path / "new", site, new.socket)
+        assert [back_up(node) for _ in range(3)][-1] == ["1", "3", "4"]
+        new.ask(f"INSERT INTO {installations.TABLE} VALUES ({lost}, TRUE)")  # as `quorate restore`
+        assert back_up(node) == ["4", "5"]
+
+
+def test_a_backup_is_made_early_after_a_gap_in_the_changes(tmp_path: Path, site: Site, server: Server) -> None:
+    node = Node(tmp_path / "a", site, server.socket)
+    assert node.tick() == ""
+    aged(site, max((tmp_path / "vault/small").iterdir()), catalogue.new_name(time.time() - 2 * HOUR))
+    node.path(RESULT).unlink()
+    assert (node.copy_changes(), node.tick(), len(found(site))) == ("", "", 1)
+    server.ask("RESET MASTER")
+    assert "don't have all changes" in node.copy_changes()
+    assert (node.tick(), node.copy_changes(), len(found(site))) == ("", "", 2)
+
+
+def test_deleting_in_s3_keeps_versions_and_ends_old_uploads(tmp_path: Path, s3: str, server: Server) -> None:
+    plain = in_s3(tmp_path, s3)
+    plain.path.write_text(plain.path.read_text().replace("{to:", "{every: 6h, keep: 30d, to:"))
+    site = Site.open(plain.path)
+    bucket, _, prefix = parse(site.cluster.services.database.backup.to).path.partition("/")
+    client = boto3.client("s3", "us-east-1", endpoint_url=s3, aws_access_key_id="a", aws_secret_access_key="b")
+    client.create_bucket(Bucket=bucket)
+    client.put_bucket_versioning(Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+    old = f"{prefix}/small/20260701T000000Z/database.age"
+    client.put_object(Bucket=bucket, Key=old, Body=b"interrupted")
+    for key in (old, f"{prefix}/smaller/other"):
+        client.create_multipart_upload(Bucket=bucket, Key=key)  # this server dates them to 2010
+    assert Node(tmp_path / "a", site, server.socket).tick() == ""
+    assert not client.list_objects_v2(Bucket=bucket, Prefix=old)["KeyCount"]
+    assert len(client.list_object_versions(Bucket=bucket, Prefix=old)["Versions"]) == 1
+    assert [each["Key"] for each in client.list_multipart_uploads(Bucket=bucket)["Uploads"]] == [key]
 
 
 def resign(site: Site, path: Path, content: dict[str, object]) -> None:

@@ -25,6 +25,7 @@ def result(node):
 
 
 def back_up_again(node, tmp_path):
+    node.set(keep=None)  # otherwise the target must have a verified backup
     shutil.rmtree(tmp_path / "vault")
     node.path(RESULT).unlink()
     return node.tick()

@@ -113,7 +113,6 @@ def test_what_cannot_be_restored_together(file: Path) -> None:
         ("--table", "keystone"),
         ("--table", "keystone.user", "--database", "glance"),
         ("--table", "keystone.user", "--into", "scratch"),
-        (MADE.name, "--at", "latest"),
     ):
         assert isinstance(refusal(*words), InputError), words
 
