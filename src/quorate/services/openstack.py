@@ -91,7 +91,7 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
     key = (File(certificate(service), (Secret(f"internal-{service.name}"),), 0o640, units, group=service.project),)
     managed = [program for program in service.programs if program not in service.workers]
     clones = tuple(f"{service.name}-{program.name}-clone" for program in managed)
-    needs_tables = any(not program.wsgi for program in service.programs)
+    needs_tables = service.needs_tables or any(not program.wsgi for program in service.programs)
     return join(
         [
             Part(

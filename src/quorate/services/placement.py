@@ -33,5 +33,6 @@ def blueprint(placement: Api, cluster: Cluster) -> Part:
         schemas=(openstack.schema(NAME, "placement", placement.on, migrate, "placement", revisions),),
         endpoints=(Endpoint("placement", "placement", "Placement", openstack.public_url(PORT, cluster)),),
         accounts=(openstack.account(NAME, "placement"),),
+        needs_tables=True,  # it writes the standard traits at its start
     )
     return openstack.blueprint(service, placement.on, cluster)

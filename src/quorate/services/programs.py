@@ -136,6 +136,8 @@ class Service:
     """Whether its programs are of use only on the node with the volume."""
     volume_resources: tuple[str, ...] = field(default=())
     """The resources of its volume, which start before its programs."""
+    needs_tables: bool = False
+    """Whether its API fails to start without its tables. Programs without HTTP always do."""
 
     @property
     def workers(self) -> tuple[Program, ...]:

@@ -221,7 +221,7 @@ def test_programs_without_cells_or_tables_are_restarted() -> None:
 def test_services_that_need_their_tables_enter_the_cluster_last() -> None:
     design = work_out(COMPUTE)
     names = [schema.name for schema in design.schemas]
-    late = ["compute-api-clone", "network-api-clone"]
+    late = ["placement-api-clone", "compute-api-clone", "network-api-clone"]
 
     def view(config: Design | None, migrated: Collection[str], unfinished: Collection[str] = ()) -> View:
         revisions = {name: frozenset({"latest"} if name in migrated else ()) for name in names}
@@ -241,9 +241,9 @@ def test_services_that_need_their_tables_enter_the_cluster_last() -> None:
         next(each for each in steps(design, secret) if isinstance(each, Configure) and each.phase is phase)
         for phase in (Phase.CONFIGURATION, Phase.SERVICES)
     )
-    before, interrupted, after = view(core, ()), view(core, names, ["nova", "neutron"]), view(core, names)
+    before, interrupted, after = view(core, ()), view(core, names, ["placement", "nova", "neutron"]), view(core, names)
     assert [configure.differs(each) for each in (before, interrupted)] == [None, None]
-    assert "add compute-api-clone" in str(configure.differs(after)), "an interrupted run continues with all resources"
+    assert "add placement-api-clone" in str(configure.differs(after)), "an interrupted run continues with all resources"
     assert {start.differs(each) for each in (before, interrupted, after)} == {f"add {', '.join(late)}"}
     assert [step.differs(view(design, ())) for step in (configure, start)] == [None, None], "none is ever removed"
 
