@@ -15,16 +15,26 @@ from quorate.cli import backup_settings, clouds
 from quorate.cli.locks import locked
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
-from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, sizes, steps, volume_stores
+from quorate.converge import (
+    ComputeNodes,
+    Converging,
+    Outcome,
+    Plan,
+    Planned,
+    failed_starts,
+    sizes,
+    steps,
+    volume_stores,
+)
 from quorate.converge.ceph_access import ceph_steps
 from quorate.converge.compute_nodes import Result
 from quorate.converge.stores import store_steps
 from quorate.design import work_out
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
-from quorate.live import faults, interpret, planned, requests, wait_until_ready
+from quorate.live import State, faults, interpret, planned, requests, wait_until_ready
 from quorate.live.settling import settle
-from quorate.progress import Progress, Silent
+from quorate.progress import Progress, Say, Silent
 
 PATIENCE = 180.0
 """Seconds for changed services to start and for temporary failures to end, before the wait for "ready" begins."""
@@ -124,11 +134,7 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
             state = interpret(outcome.view, site.design)
             if outcome.done or faults(site.design, state):
                 with shown.phase("Wait until the cluster is ready") as say:
-                    if outcome.done:  # for example a broker that was slow to find its peers
-                        settled = await settle(hosts, site.design, say, PATIENCE, despite_maintenance=True)
-                        for failure in settled.failures:
-                            say(f"failed temporarily, now recovered: {failure}")
-                    state = await wait_until_ready(hosts, site.design, say, despite_maintenance=True)
+                    state = await _until_ready(hosts, site, say, after_changes=bool(outcome.done))
                 if outcome.notices:  # Pacemaker may have restarted these services in the meantime
                     outcome.notices = await converging.notices()
             outcome.maintenance = tuple(planned(site.design, state))
@@ -142,6 +148,15 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
         outcome = asyncio.run(bring_about())
         backup_settings.save_if_outdated(site, shown)
     return outcome
+
+
+async def _until_ready(hosts: Hosts, site: Site, say: Say, *, after_changes: bool) -> State:
+    async with failed_starts.watched(site.design, hosts, say):
+        if after_changes:  # for example a broker that was slow to find its peers
+            settled = await settle(hosts, site.design, say, PATIENCE, despite_maintenance=True)
+            for failure in settled.failures:
+                say(f"failed temporarily, now recovered: {failure}")
+        return await wait_until_ready(hosts, site.design, say, despite_maintenance=True)
 
 
 async def _converging(site: Site, hosts: Hosts) -> Converging:

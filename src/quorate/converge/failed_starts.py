@@ -1,16 +1,23 @@
 """Resources that Pacemaker couldn't start anywhere. A step that needs one would fail with a misleading error."""
 
+import asyncio
 import contextlib
+from collections.abc import AsyncIterator
 
 from quorate.converge.step import View
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts, pacemaker
+from quorate.hosts.facts import HostState
+from quorate.hosts.inspection import inspect_hosts
 from quorate.hosts.pacemaker import ClusterStatus, Failure
+from quorate.progress import Say
 from quorate.services.parts import Clone, Primitive
 
 START = "_start_0"
 LINES = 12
+INTERVAL = 10.0
+"""Seconds in which Pacemaker tries another node."""
 
 
 def find(status: ClusterStatus) -> Failure | None:
@@ -37,6 +44,38 @@ async def explain(design: Design, hosts: Hosts, view: View) -> HostError | None:
         todo=f"Solve the problem (`journalctl -u {unit or 'pacemaker'}` on {failure.node}). Then run "
         f"`crm_resource --cleanup --resource {resource}` there, and `quorate apply` again.",
     )
+
+
+@contextlib.asynccontextmanager
+async def watched(design: Design, hosts: Hosts, say: Say) -> AsyncIterator[None]:
+    """For a wait. Such a resource gets one more start. If that fails too, the wait ends with its HostError."""
+    try:
+        async with asyncio.TaskGroup() as group:
+            watch = group.create_task(_watch(design, hosts, say))
+            yield
+            watch.cancel()
+    except ExceptionGroup as errors:
+        raise errors.exceptions[0] from None
+
+
+async def _watch(design: Design, hosts: Hosts, say: Say) -> None:
+    repeated: set[str] = set()
+    resource = ""
+    while True:
+        await asyncio.sleep(INTERVAL)
+        answers = await inspect_hosts(hosts, dict.fromkeys(design.hosts, pacemaker.STATUS))
+        view = {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+        failure = find(status) if (status := pacemaker.quorate_status(view)) else None
+        before, resource = resource, failure.operation.removesuffix(START) if failure else ""
+        if status is None or not resource or resource != before:
+            continue
+        if resource in repeated and (error := await explain(design, hosts, view)):
+            raise error
+        say(f"{resource} couldn't start; trying once more")
+        with contextlib.suppress(HostError):
+            await (await hosts.host(status.host)).run("crm_resource", "--cleanup", "--resource", resource)
+            repeated.add(resource)
+        resource = ""
 
 
 def _unit(design: Design, resource: str) -> str | None:

@@ -1,0 +1,102 @@
+"""The reference cloud in situations that OpenStack's defaults handle badly."""
+
+import contextlib
+import json
+import subprocess
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from quorate.drill.server.first import HOST
+from quorate.services import front
+
+from .conftest import QUORATE, Site, await_that
+from .test_5_total_loss import openstack
+from .test_ceph_cloud import first
+
+pytestmark = pytest.mark.long
+
+CONTROLLERS = ("ctl1", "ctl2", "ctl3")
+
+
+@contextlib.contextmanager
+def without_backend(site: Site, backend: str) -> Iterator[None]:
+    """Every HAProxy answers 503 for this API."""
+
+    def set_state(state: str) -> None:
+        commands = ";".join(f"set server {backend}/{server} state {state}" for server in CONTROLLERS)
+        for node in CONTROLLERS:
+            assert not site.on(node, "sh", "-c", 'echo "$0" | socat - "$1"', commands, front.SOCKET).strip()
+
+    try:
+        set_state("maint")
+        yield
+    finally:
+        set_state("ready")
+
+
+def test_nova_repeats_a_request_after_a_503_of_neutron_and_haproxy_logs_it(reference: Site) -> None:
+    server, since = first(reference)["id"], reference.on("ctl1", "date", "+@%s").strip()
+    ask = f"import openstack; print(len(list(openstack.connect().compute.server_interfaces('{server}'))))"
+
+    def is_logged() -> bool:
+        log = "".join(reference.on(node, "journalctl", "--unit=haproxy", f"--since={since}") for node in CONTROLLERS)
+        return any(" 503 " in line and f"device_id={server}" in line for line in log.splitlines())
+
+    with ThreadPoolExecutor() as pool:
+        with without_backend(reference, "network"):
+            ports = pool.submit(subprocess.check_output, reference.python("-c", ask), text=True, timeout=300)
+            await_that(is_logged, "a line for Nova's refused request")
+        assert int(ports.result()) == 1
+
+
+def test_servers_get_no_loopback_address_as_their_resolver(reference: Site) -> None:
+    local, upstream = "/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"
+    with contextlib.ExitStack() as undo:
+        for node in CONTROLLERS:
+            undo.callback(
+                reference.on, node, "sh", "-c", 'printf %s "$0" >"$1"', reference.on(node, "cat", local), local
+            )
+            undo.callback(reference.on, node, "rm", upstream)
+            for file, address in ((local, "127.0.0.53"), (upstream, "192.0.2.53")):
+                reference.on(node, "sh", "-c", 'mkdir -p "${1%/*}"; echo nameserver "$0" >"$1"', address, file)
+        openstack(reference, "network", "create", "resolved")
+        undo.callback(openstack, reference, "network", "delete", "resolved")
+        openstack(reference, "subnet", "create", "--network=resolved", "--subnet-range=10.99.0.0/24", "resolved")
+        find = ("ovn-nbctl", "--no-leader-only", "--columns=options", "find", "dhcp_options", 'cidr="10.99.0.0/24"')
+        assert 'dns_server="{192.0.2.53}"' in reference.on("ctl1", *find)
+
+
+def test_apply_stops_with_the_error_of_a_service_that_can_t_start(reference: Site) -> None:
+    folder, unit = "/run/systemd/system/placement-api.service.d", "placement-api.service"
+    broken = "[Service]\nExecStartPre=/bin/sh -c 'echo out of order; false'\n"
+    try:
+        for node in CONTROLLERS:
+            reference.on(node, "sh", "-c", 'mkdir -p "$0"; printf %s "$1" >"$0/broken.conf"', folder, broken)
+            reference.on(node, "systemctl", "daemon-reload")
+            reference.on(node, "systemctl", "stop", unit)
+        await_that(lambda: "_start_0" in str(reference.json("status", status=None)["missing"]), "a failed start")
+        error = reference.quorate("apply", status=1, timeout=150).stderr
+    finally:
+        for node in CONTROLLERS:
+            reference.on(node, "rm", "-rf", folder)
+            reference.on(node, "systemctl", "daemon-reload")
+    assert "placement-api can't start" in error
+    assert "out of order" in error
+    assert "trying once more" in reference.quorate("apply").stderr
+
+
+def test_a_console_of_a_dead_compute_node_is_refused(reference: Site) -> None:
+    """Nova itself would wait a minute for the node, and a few such requests would occupy the whole API."""
+    host = first(reference)[HOST]
+    service = ("compute", "service", "list", "--service=nova-compute", f"--host={host}", "-f", "json")
+    reference.on(host, "systemctl", "stop", "nova-compute")
+    try:
+        await_that(lambda: json.loads(openstack(reference, *service))[0]["State"] == "down", "the state `down`")
+        show = ("lab", "run", "--file", reference.file, "--", QUORATE.with_name("openstack"), "console", "url", "show")
+        answer = subprocess.run([QUORATE, *show, "first"], capture_output=True, text=True, timeout=50, check=False)
+        assert "409" in answer.stderr
+    finally:
+        reference.on(host, "systemctl", "start", "nova-compute")
+    await_that(lambda: json.loads(openstack(reference, *service))[0]["State"] == "up", "the state `up`")
