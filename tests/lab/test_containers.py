@@ -1,4 +1,4 @@
-"""A Galera cluster in containers: their limits, a restore, and a power cut during a schema change."""
+"""A Galera cluster in containers: their limits, a restore, and recoveries after the loss of all servers."""
 
 import contextlib
 from collections.abc import Iterator
@@ -60,8 +60,62 @@ def test_a_stale_node_doesn_t_begin_after_a_power_cut_in_a_schema_change(galera:
             step(node)
     await_that(lambda: "Current DC: ctl" in galera.on("ctl1", "crm_mon", "--one-shot", check=False), "a coordinator")
     galera.on("ctl1", "crm_standby", "--node", "ctl3", "--update", "off")
-    galera.await_ready(but="A failed action")
+    assert galera.await_ready(but="A failed action")["set_aside"] == []
     assert [galera.sql(node, "SELECT COUNT(*) FROM d.t") for node in NODES] == ["2000"] * 3
+
+
+def continue_without_the_newest_node(site: Site, database: str) -> None:
+    """Row 1 is on all nodes. Row 2 is only on ctl3, which stays without power. Row 3 is on the others."""
+    site.await_ready(but="A failed action")
+    site.sql("ctl1", f"CREATE DATABASE {database}; CREATE TABLE {database}.t (id INT PRIMARY KEY) SELECT 1 AS id")
+    assert "nothing to decide" in site.quorate("recover", "database", status=1).stderr
+    for node in NODES[:2]:
+        site.on(node, "crm_standby", "--node", node, "--update", "on")
+        site.on(node, "crm_resource", "--wait")
+    site.sql("ctl3", f"INSERT INTO {database}.t VALUES (2)")
+    site.quorate("lab", "fail", "ctl3")
+    for node in NODES[:2]:
+        site.on(node, "crm_standby", "--node", node, "--delete")
+    await_that(lambda: missing(site).count("waits for ctl3, where") == 2, "`status` names the node")
+    assert "--from ctl2" in site.quorate("recover", "database").stdout, "it has stopped after ctl1"
+    assert "ctl3 is off" in site.quorate("recover", "database", "--from", "ctl3", "--yes", status=1).stderr
+    shown = site.quorate("recover", "database", "--from", "ctl2", "--yes").stdout
+    assert "ctl3: is off, and may have newer data. Changes that ctl2 lacks are lost" in shown
+    site.sql("ctl2", f"INSERT INTO {database}.t VALUES (3)")
+
+
+def missing(site: Site) -> str:
+    return "\n".join(site.json("status", status=None)["missing"])
+
+
+def test_the_data_of_a_node_that_was_left_out_is_set_aside(galera: Site) -> None:
+    continue_without_the_newest_node(galera, "lost")
+    galera.quorate("lab", "heal")
+    status = galera.await_ready(but="A failed action")
+    assert [galera.sql(node, "SELECT id FROM lost.t").split() for node in NODES] == [["1", "3"]] * 3
+    [copy] = status["set_aside"]
+    assert f"ctl3 had data that the database may lack. It is set aside in {copy['folder']}" in str(status["warnings"])
+    options = ("--no-defaults", "--user=mysql", "--skip-networking", "--socket=/run/mysqld/aside.sock")
+    galera.on("ctl3", "systemd-run", "--unit=aside", "mariadbd", *options, f"--datadir={copy['folder']}")
+    query = ("mariadb", options[-1], "--batch", "--execute=SELECT id FROM lost.t")
+    await_that(lambda: galera.on("ctl3", *query, check=False).split() == ["id", "1", "2"], "the rows of the copy")
+    galera.on("ctl3", "systemctl", "stop", "aside")
+    galera.quorate("clean", "--yes")
+    assert galera.json("status", status=None)["set_aside"] == []
+
+
+@pytest.mark.long
+def test_an_operator_chooses_between_two_histories(galera: Site) -> None:
+    continue_without_the_newest_node(galera, "twice")
+    galera.quorate("lab", "fail", "ctl1", "ctl2")
+    galera.quorate("lab", "heal")
+    await_that(lambda: missing(galera).count("data of different clusters") == 3, "`status` names the reason")
+    choices = galera.quorate("recover", "database").stdout
+    assert choices.count("quorate recover database --from") == 2
+    galera.quorate("recover", "database", "--from", "ctl3", "--yes")
+    status = galera.await_ready(but="A failed action")
+    assert [galera.sql(node, "SELECT id FROM twice.t").split() for node in NODES] == [["1", "2"]] * 3
+    assert "ctl2" in {each["node"] for each in status["set_aside"]}
 
 
 def test_the_lab_leaves_nothing_behind(galera: Site) -> None:

@@ -1,4 +1,4 @@
-"""`quorate clean`: deletes data of services that left the cluster file."""
+"""`quorate clean`: deletes data that is set aside."""
 
 import asyncio
 from typing import Annotated
@@ -21,7 +21,7 @@ def clean(
     yes: Annotated[bool, typer.Option("--yes", help="Don't ask.")] = False,
     file: ClusterFile = DEFAULT_FILE,
 ) -> None:
-    """Delete databases and volumes that aren't in the cluster file any more.
+    """Delete databases and volumes that aren't in the cluster file any more, and copies that Galera has set aside.
 
     Lists them, and asks before it deletes anything. `apply` never does.
     """

@@ -1,6 +1,8 @@
-"""`quorate recover`: continues a service with one copy of its data, when the other copy has data that it lacks."""
+"""`quorate recover`: continues a service with one copy of its data, when another copy may have data that it lacks."""
 
 import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Annotated
 
 import typer
@@ -8,14 +10,14 @@ import typer
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
-from quorate.converge import recovery
+from quorate.converge import galera_recovery, recovery
 from quorate.converge.recovery import Decision
-from quorate.errors import HostError, InputError
+from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
-from quorate.live import read
+from quorate.live import State, read
 from quorate.live.copies import moment
 from quorate.progress import Say
-from quorate.services.parts import Volume
+from quorate.services.parts import ServiceDesign, Volume
 from quorate.services.replicated_filesystem import filesystem_id
 
 START_LIMIT = 300.0
@@ -28,37 +30,103 @@ def register(app: typer.Typer) -> None:
 
 
 def recover(
-    service: Annotated[str, typer.Argument(help="A service with a replicated volume, such as `database`.")],
-    node: Annotated[str, typer.Option("--from", help="The node whose copy of the data to keep.", metavar="NODE")],
+    service: Annotated[str, typer.Argument(help="A service with replicated data, such as `database`.")],
+    node: Annotated[
+        str | None,
+        typer.Option("--from", help="The node whose copy to keep. Default: only show the choices.", metavar="NODE"),
+    ] = None,
     yes: Annotated[bool, typer.Option("--yes", help="Don't ask.")] = False,
     file: ClusterFile = DEFAULT_FILE,
 ) -> None:
-    """Continue with one copy of a service's data, after a split brain or the final loss of the last active node.
+    """Continue with one copy of a service's data, after a split brain or the final loss of a node.
 
     Shows which data is lost by that, and asks before it changes anything.
     """
+    if yes and node is None:
+        raise InputError("`--yes` needs a choice", where="--from", todo="Name a node, or leave out `--yes`.")
     site = Site.open(file)
     volume = _volume(site, service, node)
     site.enter()
-
-    async def examine() -> Decision:
-        async with site.hosts() as hosts:
-            return await recovery.examine(hosts, site.design, volume, node)
+    copies = _OfVolume(site, service, volume) if volume else _OfGalera(site, site.design.services[service])
+    if node is None:
+        choices = asyncio.run(copies.choices())
+        for name, lines in choices.items():
+            print(f"quorate recover {service} --from {name}", *lines, sep="\n", end="\n\n")
+        print("Nothing was changed.")
+        return
 
     async def carry_out() -> None:
-        async with site.hosts() as hosts:
-            decision = await recovery.examine(hosts, site.design, volume, node)  # it may have changed meanwhile
-            with progress().phase(f"Continue {service} with the copy of {node}") as say:
-                await recovery.keep(hosts, site.design, decision, say)
-                await _until_active(hosts, site, service, volume, node, say)
+        with progress().phase(f"Continue {service} with the copy of {node}") as say:
+            await copies.keep(node, say)
 
     with only_one(site):
-        decision = asyncio.run(examine())
-        print("\n".join(consequences(service, decision)))
+        print("\n".join(asyncio.run(copies.consequences(node))))
         if not yes:
             typer.confirm(f"Continue with the copy of {node}?", abort=True)
         asyncio.run(carry_out())
-    print(f"{service} is active on {node}.")
+    print(f"{service} is active on {node}." if volume else f"{service} is active, with the data of {node}.")
+
+
+@dataclass(frozen=True)
+class _OfVolume:
+    """The two copies of a replicated volume."""
+
+    site: Site
+    service: str
+    volume: Volume
+
+    async def choices(self) -> dict[str, list[str]]:
+        """The consequences by node. If no choice is possible, raises the reason against the last one."""
+        found, refusals = {}, []
+        for node in self.volume.hosts:
+            try:
+                found[node] = await self.consequences(node)
+            except Refused as refusal:
+                refusals.append(refusal)
+        if not found:
+            raise refusals[-1]
+        return found
+
+    async def consequences(self, node: str) -> list[str]:
+        async with self.site.hosts() as hosts:
+            return consequences(self.service, await recovery.examine(hosts, self.site.design, self.volume, node))
+
+    async def keep(self, node: str, say: Say) -> None:
+        design, mounted = self.site.design, filesystem_id(self.volume.name)
+        async with self.site.hosts() as hosts:
+            decision = await recovery.examine(hosts, design, self.volume, node)  # it may have changed meanwhile
+            await recovery.keep(hosts, design, decision, say)
+            await _until_active(hosts, self.site, self.service, node, say, lambda state: node in state.started(mounted))
+
+
+@dataclass
+class _OfGalera:
+    """The copies of a Galera cluster's servers."""
+
+    site: Site
+    service: ServiceDesign
+    shown: galera_recovery.Copies | None = None
+
+    async def choices(self) -> dict[str, list[str]]:
+        copies = await self._examine()
+        return {node: list(copies.consequences(node)) for node in copies.choices()}
+
+    async def consequences(self, node: str) -> list[str]:
+        self.shown = await self._examine()
+        self.shown.require(node)
+        return list(self.shown.consequences(node))
+
+    async def keep(self, node: str, say: Say) -> None:
+        copies = await self._examine()
+        if self.shown is None or [*copies.consequences(node)] != [*self.shown.consequences(node)]:
+            raise Refused("the nodes have changed since the question", todo="Run the same command again.")
+        async with self.site.hosts() as hosts:
+            await galera_recovery.begin(hosts, copies, node)
+            await _until_active(hosts, self.site, self.service.name, node, say, lambda _: True)
+
+    async def _examine(self) -> galera_recovery.Copies:
+        async with self.site.hosts() as hosts:
+            return galera_recovery.examine(self.service, await read(hosts, self.site.design))
 
 
 def consequences(service: str, decision: Decision) -> list[str]:
@@ -90,26 +158,31 @@ def _size(changed: int | None) -> str:
     return "an unknown amount was" if changed is None else f"up to {changed / 1024**2:.1f} MiB were"
 
 
-def _volume(site: Site, service: str, node: str) -> Volume:
+def _volume(site: Site, service: str, node: str | None) -> Volume | None:
+    """The service's volume; None for a Galera cluster. Raises InputError."""
     volumes = {each.name: each for each in site.design.volumes}
-    known = {name: volumes[each.volume] for name, each in site.design.services.items() if each.volume}
+    known = {name: each for name, each in site.design.services.items() if each.volume or each.servers}
     if service not in known:
         todo = f"name one of: {', '.join(known)}" if known else "no service of this cluster has one"
         raise InputError(f"`{service}` is no service with a replicated volume", where=str(site.path), todo=todo)
-    if node not in known[service].hosts:
-        todo = f"name one of: {', '.join(known[service].hosts)}"
+    volume = volumes.get(known[service].volume or "")
+    nodes = volume.hosts if volume else tuple(known[service].servers)
+    if node is not None and node not in nodes:
+        todo = f"name one of: {', '.join(nodes)}"
         raise InputError(f"`{node}` has no copy of the data of {service}", where="--from", todo=todo)
-    return known[service]
+    return volume
 
 
-async def _until_active(hosts: Hosts, site: Site, service: str, volume: Volume, node: str, say: Say) -> None:
-    """Waits until the service runs on the node."""
+async def _until_active(
+    hosts: Hosts, site: Site, service: str, node: str, say: Say, is_there: Callable[[State], bool]
+) -> None:
+    """Waits until the service runs with the node's data."""
     say(f"waiting until {service} is active")
     try:
         async with asyncio.timeout(START_LIMIT):
             while True:
                 state = await read(hosts, site.design)
-                if state.active[service] and node in state.started(filesystem_id(volume.name)):
+                if state.active[service] and is_there(state):
                     return
                 await asyncio.sleep(1)
     except TimeoutError:

@@ -49,6 +49,11 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
 
     state, unused, of_compute_nodes, of_stores = asyncio.run(look())
     missing, warnings = unmet(site.design, state) + of_stores, backup_warnings.of_running(site, state)
+    warnings += [
+        f"{each.host} had data that the database may lack. It is set aside in {each.name}. `quorate clean` deletes it."
+        for each in unused
+        if each.kind == "folder"
+    ]
     missing += [
         f"compute node {name} is {word} in Nova" for name, word in of_compute_nodes.items() if word != compute_nodes.UP
     ]
@@ -61,7 +66,7 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
         show(site.design, state, missing, of_compute_nodes)
         for line in warnings:
             print(f"! {line}")
-        if deletable := "; ".join(str(each) for each in unused if not each.needed):
+        if deletable := "; ".join(str(each) for each in unused if not each.needed and each.kind != "folder"):
             print(f"\nNot in the cluster file any more: {deletable}. `quorate clean` deletes this data.")
     raise typer.Exit(1 if missing else 0)
 

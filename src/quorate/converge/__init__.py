@@ -29,6 +29,8 @@ devices       whether a block device is safe to use
 volumes       LVM and DRBD metadata of a replicated volume
 replication   the first content of a replicated volume, and changes of DRBD's configuration
 recovery      an operator's choice between two copies of a volume
+galera_recovery
+              the same between the servers of a Galera cluster
 moving        a replica that moves to another host
 to_galera     the database, from a volume into a Galera cluster
 cluster       Corosync, Pacemaker and the CIB
@@ -52,7 +54,7 @@ departed_compute_nodes
 volume_stores whether Cinder's stores are reachable, and its drivers work
 hypervisors   whether a host can be a compute node of this cloud
 compute_nodes the compute nodes, after the controllers
-aside         data that is no longer in the cluster file, until `quorate clean` deletes it
+aside         data that is no longer in use, until `quorate clean` deletes it
 
 marks         unfinished work on a host that the next run must complete
 locks         keeps commands of an interrupted run and of this one apart

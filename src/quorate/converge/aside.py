@@ -1,8 +1,8 @@
-"""Data that isn't in the cluster file any more. `apply` sets it aside, and only `quorate clean` deletes it.
+"""Data that isn't in use any more. It is set aside, and only `quorate clean` deletes it.
 
 A logical volume is set aside if Quorate has created it, and its host isn't one of the volume's hosts. A database is set
 aside if it has the comment `ASIDE`, which it gets when its service has left. Whatever is in the cluster file never
-counts.
+counts. A Galera server sets a copy aside by itself (`node/galera_aside.py`).
 """
 
 from collections.abc import Mapping
@@ -15,6 +15,7 @@ from quorate.design.model import Design
 from quorate.hosts import Host, Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
+from quorate.node import galera_aside
 from quorate.node.inspect_sql import ASIDE
 from quorate.progress import Say
 from quorate.services import database
@@ -24,20 +25,25 @@ REQUEST = Request(volume_group=GROUP, variables=frozenset({"version"}))
 
 @dataclass(frozen=True, order=True)
 class Aside:
-    """A database, or a logical volume on a host."""
+    """A database; or a logical volume or a folder on a host."""
 
     name: str
     host: str = ""
     """Empty for a database."""
     size: int = 0
-    """The size of a logical volume in bytes."""
+    """The size of a logical volume or a folder in bytes."""
     needed: str = ""
     """Why it can't be deleted yet; or empty."""
+
+    @property
+    def kind(self) -> str:
+        """One of `database`, `volume` and `folder`."""
+        return "folder" if self.name.startswith(galera_aside.FOLDER) else "volume" if self.host else "database"
 
     def __str__(self) -> str:
         if not self.host:
             return f"database {self.name}"
-        return f"volume {self.name} on {self.host}, {self.size / 1024**3:.1f} GiB"
+        return f"{self.kind} {self.name} on {self.host}, {self.size / 1024**3:.1f} GiB"
 
 
 def find(design: Design, view: View) -> list[Aside]:
@@ -51,6 +57,8 @@ def find(design: Design, view: View) -> list[Aside]:
         for name, volume in sorted(group.volumes.items()) if group else ():
             if volumes.OURS in volume.tags and host not in hosts.get(name, ()):
                 found.append(Aside(name, host, volume.bytes, _needed(design, name, view)))
+        for name, size in state.galera_aside.items():
+            found.append(Aside(f"{galera_aside.FOLDER}/{name}", host, size, _needed(design, database.NAME, view)))
     return found
 
 
@@ -61,7 +69,7 @@ def _needed(design: Design, name: str, view: View) -> str:
             sides = [view[host].drbd.get(volume.minor) if host in view else None for host in volume.hosts]
             if not all(side and side.disk == side.peer_disk == "UpToDate" for side in sides):
                 return f"{' and '.join(volume.hosts)} don't both have a current copy"
-    if name == database.NAME and database.NAME in design.services:  # it moved from there into a Galera cluster
+    if name == database.NAME and database.NAME in design.services:  # its data is in a Galera cluster now
         states = {host: view[host].galera if host in view else None for host in design.services[name].servers}
         if lacking := [host for host, state in states.items() if state is None or not state.healthy]:
             return f"MariaDB on {' and '.join(lacking)} doesn't have all data"
@@ -86,7 +94,9 @@ async def set_aside(server: Host, names: list[str]) -> None:
 async def delete(hosts: Hosts, design: Design, found: list[Aside], say: Say) -> None:
     """Deletes data for good. LVM refuses a volume that is in use. Raises HostError."""
     for each in found:
-        if each.host:
+        if each.kind == "folder":
+            await (await hosts.host(each.host)).run("rm", "--recursive", "--force", "--one-file-system", each.name)
+        elif each.host:
             await volumes.run_locked(await hosts.host(each.host), "lvremove", "--yes", f"{GROUP}/{each.name}")
         else:
             server = await databases.wait_for_server(hosts, design.services["database"].hosts, say)
@@ -97,4 +107,4 @@ async def delete(hosts: Hosts, design: Design, found: list[Aside], say: Say) -> 
 
 def as_json(each: Aside) -> Mapping[str, object]:
     """For `status --output json`."""
-    return {"database" if not each.host else "volume": each.name} | ({"node": each.host} if each.host else {})
+    return {each.kind: each.name} | ({"node": each.host} if each.host else {})

@@ -287,6 +287,10 @@ class GaleraState:
     """The nodes that it waits for, because they may have newer data."""
     members: int = 0
     """The number of members that it is connected with, including itself and an arbitrator. 0: unknown."""
+    history: str = ""
+    """While it waits: Galera's UUID of the cluster that has written its data."""
+    change: int | None = None
+    """While it waits: the number of the last change in its data. None: unknown."""
 
 
 @dataclass(frozen=True)
@@ -342,6 +346,8 @@ class HostState:
     streams: tuple[str, ...] = ()
     """The names of RabbitMQ's streams, according to this host's broker: VHOST/NAME, percent-encoded."""
     galera: GaleraState | None = None
+    galera_aside: Mapping[str, int] = field(default_factory=dict)
+    """By name: the bytes of each copy that its Galera server has set aside."""
     """None: no server answered, or it wasn't requested."""
     routed_to: str = ""
     """The server to which this host's HAProxy sends all clients of the requested service."""

@@ -34,7 +34,7 @@ from quorate.hosts.facts import (
 )
 from quorate.hosts.ssh import Host, Hosts
 
-PROGRAM = node.program("inspect", "inspect_files", "inspect_disks", "inspect_sql", "galera_servers")
+PROGRAM = node.program("inspect", "inspect_files", "inspect_disks", "inspect_sql", "galera_servers", "galera_aside")
 
 
 async def inspect_hosts(hosts: Hosts, requests: Mapping[str, Request]) -> dict[str, HostState | HostError]:
@@ -120,6 +120,7 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         members=tuple(sorted(answer.get("members", ()))),
         streams=tuple(answer.get("streams", ())),
         galera=_galera(answer["galera"]) if answer.get("galera") else None,
+        galera_aside=answer.get("galera_aside", {}),
         routed_to=answer.get("routed_to", ""),
         numbers=SystemIds(**answer.get("numbers", {})),
         own={
@@ -131,7 +132,8 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
 
 def _galera(found: Mapping[str, Any]) -> GaleraState:
     waits, unknown = found.get("waits", ""), tuple(found.get("unknown", ()))
-    return GaleraState(found["healthy"], found["state"], waits, unknown, found.get("members", 0))
+    position = (found.get("cluster", ""), found.get("change"))
+    return GaleraState(found["healthy"], found["state"], waits, unknown, found.get("members", 0), *position)
 
 
 def _keys(found: Mapping[str, Any]) -> KeysState:

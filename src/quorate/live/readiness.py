@@ -29,10 +29,11 @@ from quorate.live import copies, replicas
 from quorate.live.placement import kept_stopped, misplaced, torn
 from quorate.live.reading import ALL_STOPPED, read
 from quorate.live.state import NodeState, State
-from quorate.node.galera_start import WITHOUT
+from quorate.node.galera_start import DIVERGED
 from quorate.progress import Say
 from quorate.services import galera_members, messaging
 
+CHOICES = "`quorate recover database` shows what each choice loses."
 TIMEOUT = 180.0
 INTERVAL = 2.0
 FIRST_ANSWER = 60.0
@@ -170,11 +171,9 @@ def _servers(design: Design, state: State) -> Iterator[str]:
             continue
         if server.unknown:
             names = " and ".join(server.unknown)
-            files = " ".join(WITHOUT + name for name in server.unknown)
-            yield (
-                f"MariaDB on {host} waits for {names}, where newer data may be. Only if that is lost for good, run "
-                f"on {host}: touch {files}"
-            )
+            yield f"MariaDB on {host} waits for {names}, where newer data may be. If that is lost for good: {CHOICES}"
+        elif server.waits == DIVERGED:
+            yield f"MariaDB on {host} waits: {server.waits}. Choose one: {CHOICES}"
         elif server.waits:
             yield f"MariaDB on {host} waits: {server.waits}."
         else:

@@ -23,6 +23,7 @@ Other installed programs:
 fence_peer      DRBD's fence-peer handler: decides whether a node may write without its peer
 find_peer       selects the broker whose cluster a new RabbitMQ broker joins
 galera_start    starts MariaDB in a Galera cluster, or begins the cluster with the newest data
+galera_aside    its part that keeps a copy of data before a state transfer overwrites it
 galera_state    tells HAProxy and the other nodes the state of this node's MariaDB
 galera_arbitrator
                 runs the third member of a Galera cluster with two servers

@@ -11,7 +11,11 @@ changes may be on one node alone. So a node begins the cluster only if
 
 A node that doesn't answer may have newer data, or may run the cluster. So the others wait for it. Only an operator can
 know that it is lost for good. A file `WITHOUT` + its name, on any node, says so for one start. The same holds for a
-node that can't read the position of its data: an unknown position is never an old one.
+node that can't read the position of its data: an unknown position is never an old one. Data of two histories can't be
+compared, so the file `CHOSEN` must name one. `quorate recover` creates these files.
+
+A cluster that begins without a node gets a new history. So data of the cluster's own history is never newer than the
+cluster. Any other data is set aside before a transfer overwrites it (`galera_aside`).
 
 Galera erases the position in its file during every schema change. After a crash in that time, the storage engine still
 has it. The change may be half done, so such a node gets a copy of all data, or gives one to all others.
@@ -45,8 +49,14 @@ if TYPE_CHECKING:
     State = Mapping[str, Any]
     """A node's answer (`galera_state`); empty if there is none."""
 
+if TYPE_CHECKING or __package__:
+    from quorate.node import galera_aside
+else:  # on a node, in the same folder
+    import galera_aside
+
 SERVER = "/usr/sbin/mariadbd"
 WITHOUT = "/run/quorate-without-"
+CHOSEN = "/run/quorate-galera-chosen"
 STARTED = time.time()
 POSITION, VIEW = "grastate.dat", "gvwstate.dat"
 """Galera's files: the position of an orderly stop, and the last members."""
@@ -63,6 +73,7 @@ NEVER_STARTED, DAMAGED = 0, -1
 changes from 1."""
 
 JOIN, REJOIN, BEGIN = "join", "rejoin", "begin"
+DIVERGED = "the nodes have data of different clusters"
 
 
 def decide(own: str, nodes: "Mapping[str, State]", without: "Collection[str]" = ()) -> str:
@@ -79,8 +90,10 @@ def decide(own: str, nodes: "Mapping[str, State]", without: "Collection[str]" = 
     if "change" not in nodes[own]:
         return "the position of its own data is unknown"
     known = {name: state for name, state in nodes.items() if "change" in state}
+    if chosen := {state["cluster"] for state in known.values() if state.get("chosen")}:
+        known = {name: state for name, state in known.items() if state["cluster"] in chosen}
     if len({state["cluster"] for state in known.values() if state["change"] > NEVER_STARTED}) > 1:
-        return "the nodes have data of different clusters"
+        return DIVERGED
     newest = max(known, key=lambda name: (known[name]["change"], not known[name].get("interrupted")))
     if known[newest]["change"] <= NEVER_STARTED and any(state["change"] == DAMAGED for state in known.values()):
         return "no node has usable data"
@@ -90,6 +103,20 @@ def decide(own: str, nodes: "Mapping[str, State]", without: "Collection[str]" = 
 def unknown(nodes: "Mapping[str, State]", without: "Collection[str]" = ()) -> "list[str]":
     """The nodes that haven't told how recent their data is."""
     return [name for name, state in nodes.items() if "change" not in state and name not in without]
+
+
+def may_be_newer(own: "State", nodes: "Mapping[str, State]") -> bool:
+    """Whether this node may have changes that the running servers lack."""
+    if "change" not in own:
+        return True
+    covered = {own["cluster"]}
+    for state in nodes.values():
+        cluster, change = state.get("continues") or ("", DAMAGED)
+        if cluster == own["cluster"] and change >= own["change"]:
+            covered.add(state.get("history"))
+    running = [state for state in nodes.values() if state.get("primary")] or nodes.values()
+    histories = {state["history"] for state in running if "history" in state}
+    return own["change"] > NEVER_STARTED and not histories <= covered
 
 
 def position(data: str) -> "dict[str, Any]":
@@ -137,12 +164,16 @@ def ask(endpoint: str) -> "State":
 
 def lost(own: str, nodes: "Mapping[str, State]") -> "set[str]":
     """The nodes that an operator has declared as lost during this start, here or on another node."""
-    here = set()
-    for name in nodes.keys() - {own}:
-        with contextlib.suppress(FileNotFoundError):
-            if os.path.getmtime(WITHOUT + name) >= STARTED:  # after an earlier one, the node may have been repaired
-                here.add(name)
+    here = {name for name in nodes.keys() - {own} if is_declared(WITHOUT + name)}
     return here.union(*(state.get("without", ()) for state in nodes.values()))
+
+
+def is_declared(path: str) -> bool:
+    """Whether an operator has created this file during this start. Since an earlier one, the data may have changed."""
+    try:
+        return os.path.getmtime(path) >= STARTED
+    except FileNotFoundError:
+        return False
 
 
 def write(path: str, note: "State") -> None:
@@ -160,28 +191,53 @@ def tell_systemd(state: str) -> None:
             notifier.sendto(message.encode(), path.replace("@", "\0", 1) if path[0] == "@" else path)
 
 
-def wait(own: str, endpoints: "Mapping[str, str]", path: str, note: "dict[str, Any]") -> str:
+def consider(own: str, nodes: "Mapping[str, State]", note: "dict[str, Any]") -> str:
+    """One round of the wait. Updates the note, and returns JOIN, REJOIN or BEGIN; or nothing to ask again."""
+    note["chosen"] = is_declared(CHOSEN)
+    without = lost(own, nodes)
+    decision = decide(own, nodes, without)
+    if decision == BEGIN and not note["begins"]:
+        note |= {"begins": True, "waits": "", "unknown": []}
+        return ""
+    if decision == BEGIN:
+        note |= {"without": unknown(nodes), "continues": (note["cluster"], note["change"])}
+    if decision in (JOIN, REJOIN, BEGIN):
+        return decision
+    awaited = [name for name in unknown(nodes, without) if name != own]
+    note |= {"begins": False, "waits": decision, "unknown": awaited, "without": sorted(without)}
+    return ""
+
+
+def copy_name(note: "State") -> str:
+    """The name under which this data is set aside. A start after a failed transfer needs no second copy."""
+    if "change" in note:
+        return f"{note['cluster']}-{note['change']}"
+    return time.strftime("unknown-%Y%m%dT%H%M%SZ", time.gmtime(STARTED))
+
+
+def wait(own: str, endpoints: "Mapping[str, str]", data: str, path: str, note: "dict[str, Any]") -> str:
     """Waits until this node can begin or join the cluster, and returns which of the two."""
     said = ""
+
+    def publish() -> None:
+        nonlocal said
+        write(path, note)
+        if note["waits"] not in (said, ""):
+            sys.stderr.write(f"waiting: {(said := note['waits'])}\n")
+        tell_systemd(f"Waiting: {said}")
+
     while True:
         nodes = {name: note if name == own else ask(endpoint) for name, endpoint in endpoints.items()}
-        without = lost(own, nodes)
-        decision = decide(own, nodes, without)
-        if decision == BEGIN and not note["begins"]:
-            note |= {"begins": True, "waits": "", "unknown": []}
-            write(path, note)
-            continue
-        if decision in (JOIN, REJOIN, BEGIN):
-            note["without"] = unknown(nodes)
+        decision = consider(own, nodes, note)
+        if decision in (JOIN, REJOIN) and may_be_newer(note, nodes) and not galera_aside.has(copy_name(note)):
+            note |= {"begins": False, "waits": "its own data may be newer, and is being set aside", "unknown": []}
+            if problem := galera_aside.keep(data, copy_name(note), publish):
+                note["waits"] = f"its own data may be newer, and can't be set aside: {problem}"
+        elif decision:
             return decision
-        awaited = [name for name in unknown(nodes, without) if name != own]
-        note |= {"begins": False, "waits": decision, "unknown": awaited, "without": sorted(without)}
-        write(path, note)
-        if decision != said:
-            sys.stderr.write(f"waiting: {decision}\n")
-            said = decision
-        tell_systemd(f"Waiting: {decision}")
-        time.sleep(INTERVAL)
+        publish()
+        if not note["begins"]:
+            time.sleep(INTERVAL)
 
 
 def options(decision: str, data: str, accounts: str, note: "State") -> "Iterator[str]":
@@ -198,13 +254,18 @@ def options(decision: str, data: str, accounts: str, note: "State") -> "Iterator
             # A new history, so all others get a copy. A lost node that comes back after all must not continue with
             # changes that others lack, and no other node has the part of an interrupted schema change.
             remove(f"{data}/{POSITION}")
-            yield f"--wsrep-start-position={uuid.uuid4()}:{note['change']}"
+            yield f"--wsrep-start-position={new_history()}:{note['change']}"
             return
         permit(f"{data}/{POSITION}")
     else:
         remove(f"{data}/{INSTALLING}")
     if note.get("change", DAMAGED) > NEVER_STARTED and not note.get("interrupted"):
         yield f"--wsrep-start-position={note['cluster']}:{note['change']}"
+
+
+def new_history() -> uuid.UUID:
+    """With the current time in it, like Galera's own."""
+    return uuid.uuid1(node=int.from_bytes(os.urandom(6)))
 
 
 def remove(path: str) -> None:
@@ -233,16 +294,20 @@ def permit(path: str) -> None:
     os.replace(file.name, path)
 
 
-def main(data: str, path: str, accounts: str, own: str, *nodes: str) -> "NoReturn":
-    """Decides, and becomes MariaDB."""
+def first_note(data: str) -> "dict[str, Any]":
+    """What this node tells the others at first."""
     note = position(data) | {"process": os.getpid(), "begins": False, "waits": "", "without": []}
     # Without a position in its file, Galera could prefer the data of the running server, even if that is older.
     has_view = os.path.exists(f"{data}/{VIEW}") and os.path.getsize(f"{data}/{VIEW}") > 0
-    note["view"] = has_view and "change" in note and not note.get("interrupted")
-    decision = wait(own, dict(each.split("=", 1) for each in nodes), path, note)
+    return note | {"view": has_view and "change" in note and not note.get("interrupted")}
+
+
+def main(data: str, path: str, accounts: str, own: str, *nodes: str) -> "NoReturn":
+    """Decides, and becomes MariaDB."""
+    note = first_note(data)
+    decision = wait(own, dict(each.split("=", 1) for each in nodes), data, path, note)
     arguments = list(options(decision, data, accounts, note))
-    if decision != BEGIN:
-        write(path, {"process": os.getpid()})
+    write(path, note if decision == BEGIN else {"process": os.getpid()})
     tell_systemd("Starting")
     os.execv(SERVER, [SERVER, *arguments])
 

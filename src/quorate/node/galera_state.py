@@ -50,7 +50,7 @@ DONOR, SYNCED = "2", "4"
 """Values of `wsrep_local_state`."""
 VARIABLES = (
     *("wsrep_cluster_status", "wsrep_cluster_size", "wsrep_connected"),
-    *("wsrep_local_state", "wsrep_local_state_comment", "wsrep_ready"),
+    *("wsrep_local_state", "wsrep_local_state_comment", "wsrep_local_state_uuid", "wsrep_ready"),
 )
 QUERY = f"SHOW GLOBAL STATUS WHERE Variable_name IN {VARIABLES}"
 OPTIONS = "wsrep_provider_options"
@@ -122,6 +122,8 @@ class Watch(threading.Thread):
         self.path, self.note = path, note
         self.user = os.environ.get("USER", "mysql")
         self.found: dict[str, str] = {}
+        self.continues: list[Any] | None = None
+        """If this server has begun the cluster: the history and the last change of its data at that time."""
 
     def run(self) -> None:
         """Reads it for ever."""
@@ -138,7 +140,7 @@ class Watch(threading.Thread):
         options = connection.pairs(f"SHOW GLOBAL VARIABLES LIKE '{OPTIONS}'").get(OPTIONS, "")
         if seconds := re.search(r"evs\.suspect_timeout = PT(\d+)S", options):
             connection.socket.settimeout(max(PATIENCE, int(seconds[1])))
-        in_cluster = time.monotonic()
+        in_cluster, self.continues = time.monotonic(), noted(self.note).get("continues")
         while not connection.is_closed_within(INTERVAL):
             self.found = connection.pairs(QUERY)
             if self.found["wsrep_connected"] == "ON":
@@ -155,7 +157,10 @@ class Watch(threading.Thread):
             "primary": primary,
             "state": found.get("wsrep_local_state_comment", ""),
         }
-        return state | ({"members": int(found["wsrep_cluster_size"])} if found else noted(self.note))
+        if not found:
+            return state | noted(self.note)
+        history = {"history": found["wsrep_local_state_uuid"], "continues": self.continues}
+        return state | history | {"members": int(found["wsrep_cluster_size"])}
 
 
 def noted(path: str) -> "dict[str, Any]":

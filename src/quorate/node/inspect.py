@@ -26,7 +26,7 @@ Request, each key optional:
     folders: folders, for the names in them
     texts: small files without secrets
     broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster and its streams
-    galera: ADDRESS:PORT of `galera_state`, for the state of this host's server
+    galera: ADDRESS:PORT of `galera_state`, for the state of this host's server, and the data that it has set aside
     router: ADDRESS:PORT of a service whose clients HAProxy sends to one server, to find out to which
     own: patterns of paths, to find Quorate's own files there, with the names of the accounts in them
     numbers: names of users. The answer has their numbers, and those of all system users, which shows the free ones
@@ -53,12 +53,14 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     """The result of a command: status, stdout, stderr."""
 
 if TYPE_CHECKING or __package__:
+    from quorate.node import galera_aside
     from quorate.node import inspect_disks as disks
     from quorate.node import inspect_files as files
     from quorate.node import inspect_sql as sql
     from quorate.node.galera_servers import galera_state, routed_to
     from quorate.node.inspect_files import entries, read
 else:  # sent along
+    import galera_aside
     import inspect_disks as disks
     import inspect_files as files
     import inspect_sql as sql
@@ -162,6 +164,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "members": re.findall(r"@([\w.-]+)", results["members"]["stdout"]) if "members" in results else [],
         "streams": erlang_words(results["streams"]["stdout"]) if "streams" in results else [],
         "galera": galera_state(request["galera"]) if request.get("galera") else {},
+        "galera_aside": galera_aside.copies() if request.get("galera") else {},
         "routed_to": routed_to(request["router"]) if request.get("router") else "",
         "revisions": {folder: files.revisions(folder) for folder in request.get("revisions", ())},
         "keys": {path: files.keys(path) for path in request.get("keys", ())},

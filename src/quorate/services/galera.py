@@ -26,7 +26,7 @@ the last transactions end on the old writer (`quorate.node.galera_server`).
 
 from quorate import node
 from quorate.cluster.model import Cluster, Database
-from quorate.node import marks
+from quorate.node import galera_aside, marks
 from quorate.services import database as mariadb
 from quorate.services import database_settings, front, galera_members
 from quorate.services.agents import agent_files
@@ -133,6 +133,7 @@ def _files(host: str, database: Database, cluster: Cluster) -> tuple[File, ...]:
             own, configuration(host, database, cluster), f"{mariadb.DROP_IN}{_start(host, database, cluster)}"
         ),
         *agent_files("galera-server", "mariadb"),
+        File("/usr/lib/quorate/galera_aside.py", (node.source("galera_aside"),)),
         File(START, (node.source("galera_start"),), mode=0o755),
         File(STATE, (node.source("galera_state"),), mode=0o755, restarts=(mariadb.UNIT,)),
         File(ACCOUNTS, (ACCOUNTS_OF_NEW_DATABASE,)),
@@ -215,7 +216,7 @@ def _start(host: str, database: Database, cluster: Cluster) -> str:
     return f"""\
 # Whether and where to start again is Pacemaker's decision.
 Restart=no
-StateDirectory={DATA.removeprefix("/var/lib/")}
+StateDirectory={DATA.removeprefix("/var/lib/")} {galera_aside.FOLDER.removeprefix("/var/lib/")}
 StateDirectoryMode=0700
 ExecStart=
 ExecStart={START} {DATA} {NOTE} {ACCOUNTS} {host} {places}

@@ -8,7 +8,9 @@ from quorate.cluster.loading import load
 from quorate.design import Design, work_out
 from quorate.hosts.facts import GaleraState, HostState
 from quorate.live import State, interpret, unmet
+from quorate.live.readiness import CHOICES
 from quorate.live.reading import requests
+from quorate.node.galera_start import DIVERGED
 
 from .test_reading import answers
 
@@ -48,7 +50,8 @@ def test_the_active_node_is_the_one_to_which_haproxy_sends_clients(design: Desig
             "MariaDB on ctl2 is getting its data from another node (Joining).",
         ),
         (GaleraState(healthy=False, state="", waits="ctl1 begins the cluster"), "ctl2 waits: ctl1 begins the cluster."),
-        (GaleraState(False, "", "ctl3 may have newer data", ("ctl3",)), "run on ctl2: touch /run/quorate-without-ctl3"),
+        (GaleraState(False, "", "ctl3 may have newer data", ("ctl3",)), f"lost for good: {CHOICES}"),
+        (GaleraState(False, "", DIVERGED), f"Choose one: {CHOICES}"),
     ],
 )
 def test_a_server_without_all_data_is_reported(design: Design, server: GaleraState, complaint: str | None) -> None:

@@ -12,7 +12,7 @@ from tests import mariadb
 from tests.ports import free_port
 from tests.waiting import await_that
 
-from quorate.node import galera_start
+from quorate.node import galera_aside, galera_start
 from quorate.node.galera_start import BEGIN, DAMAGED, JOIN, NEVER_STARTED, REJOIN, decide
 
 RUNS = {"healthy": True, "primary": True, "state": "Synced"}
@@ -141,3 +141,16 @@ def test_a_server_that_is_killed_in_a_schema_change_keeps_its_position(monkeypat
         program.chmod(0o755)
         monkeypatch.setattr(galera_start, "SERVER", str(program))
         assert galera_start.position(str(data)) == {"cluster": cluster, "change": last, "interrupted": True}
+
+
+def test_data_is_set_aside_whole_or_not_at_all(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(galera_aside, "FOLDER", str(aside := tmp_path / "aside"))
+    for folder in (data := tmp_path / "data", data / "nova", aside / galera_aside.PARTIAL):
+        folder.mkdir(parents=True)
+        (folder / "table").write_text("rows")
+    assert galera_aside.copies() == {}, "an interrupted copy doesn't count"
+    with monkeypatch.context() as patch:
+        patch.setattr(galera_aside, "SPARE", 2**60)
+        assert "of free space" in galera_aside.keep(str(data), "a-9", lambda: None)
+    assert not galera_aside.keep(str(data), "a-9", lambda: None)
+    assert galera_aside.copies() == {"a-9": 8}

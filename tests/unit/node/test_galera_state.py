@@ -24,7 +24,9 @@ def test_only_a_member_of_the_cluster_is_healthy(tmp_path: Path, monkeypatch: py
         arguments = (*place.split(":"), str(server.socket), str(note))
         threading.Thread(target=galera_state.main, args=arguments, daemon=True).start()
         await_that(lambda: galera_start.ask(place).get("healthy"))
-        assert inspect.galera_state(place) == {"healthy": True, "primary": True, "state": "Synced", "members": 1}
+        history = {"history": server.ask("SHOW STATUS LIKE 'wsrep_cluster_state_uuid'")[1], "continues": None}
+        state = {"healthy": True, "primary": True, "state": "Synced", "members": 1}
+        assert inspect.galera_state(place) == state | history
         for change, status in ((leaving.touch, b"404"), (leaving.unlink, b"200")):
             change()
             await_that(lambda status=status: galera_servers.exchange(place, b"GET /\r\n")[9:12] == status)
