@@ -26,7 +26,7 @@ the last transactions end on the old writer (`quorate.node.galera_server`).
 
 from quorate import node
 from quorate.cluster.model import Cluster, Database
-from quorate.node import galera_aside, marks
+from quorate.node import marks
 from quorate.services import database as mariadb
 from quorate.services import database_settings, front, galera_members
 from quorate.services.agents import agent_files
@@ -38,6 +38,8 @@ from quorate.services.parts import Clone, File, Listener, Location, Part, Reach,
 SERVERS = f"{mariadb.SERVER}-clone"
 DATA = "/var/lib/quorate-galera"
 """Not Debian's folder, where its package creates a database: data from there must not get into the cluster."""
+ASIDE = f"{DATA}-aside"
+"""The folder of `quorate.node.galera_aside`."""
 POSITION = f"{DATA}/grastate.dat"
 """Galera's file with the position of the data. If it exists, the server was once part of a cluster."""
 NOTE = "/run/mysqld/quorate-galera.json"
@@ -216,7 +218,7 @@ def _start(host: str, database: Database, cluster: Cluster) -> str:
     return f"""\
 # Whether and where to start again is Pacemaker's decision.
 Restart=no
-StateDirectory={DATA.removeprefix("/var/lib/")} {galera_aside.FOLDER.removeprefix("/var/lib/")}
+StateDirectory={DATA.removeprefix("/var/lib/")} {ASIDE.removeprefix("/var/lib/")}
 StateDirectoryMode=0700
 ExecStart=
 ExecStart={START} {DATA} {NOTE} {ACCOUNTS} {host} {places}
