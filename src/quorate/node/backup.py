@@ -23,6 +23,7 @@ import hashlib
 import json
 import os
 import re
+import resource
 import select
 import shutil
 import subprocess
@@ -221,7 +222,9 @@ def copy(socket: str, keys: Sequence[str], sender: Sender) -> dict[str, Any]:
 def begin(socket: str, folder: str) -> subprocess.Popen[bytes]:
     """Starts mariadb-backup, which sends a copy of the server with this socket and data folder to its output."""
     command = ["mariadb-backup", "--no-defaults", "--skip-ssl", "--backup", "--stream=mbstream", "--user=root"]
-    command += [f"--socket={socket}", f"--datadir={folder}", "--target-dir=/tmp", "--open-files-limit=65535"]
+    command += [f"--socket={socket}", f"--datadir={folder}", "--target-dir=/tmp"]
+    # It opens every table. After a request above the hard limit it would keep the soft one.
+    command.append(f"--open-files-limit={min(65535, resource.getrlimit(resource.RLIMIT_NOFILE)[1])}")
     command.append("--log-copy-interval=10")  # ms; commits wait for the last copy of the log, by default for a second
     return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 

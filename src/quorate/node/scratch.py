@@ -18,6 +18,7 @@ import fcntl
 import json
 import os
 import pwd
+import resource
 import shutil
 import subprocess
 import sys
@@ -30,6 +31,8 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 
 STDIN: Any = sys.stdin.buffer
 PIECE = 1 << 18
+OPEN_FILES = f"--open-files-limit={min(65535, resource.getrlimit(resource.RLIMIT_NOFILE)[1])}"
+"""After a request above the hard limit, MariaDB's programs would keep the soft one."""
 START_LIMIT = 600
 SYSTEM = "'mysql', 'information_schema', 'performance_schema', 'sys'"
 SHOWN = 20
@@ -190,7 +193,7 @@ class Opener:
 def prepare(data: str, options: dict[str, Any]) -> None:
     """Makes copied data consistent: applies the log that was copied with it."""
     command = ["mariadb-backup", "--no-defaults", "--prepare", "--use-memory=128M", f"--target-dir={data}"]
-    command += ["--open-files-limit=65535"]
+    command.append(OPEN_FILES)
     done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, cwd=data, **options)
     if done.returncode:
         raise Failed("\n".join(done.stdout.decode(errors="replace").splitlines()[-10:]))
@@ -205,7 +208,7 @@ def start(scratch: Scratch, _request: dict[str, Any]) -> None:
     command += [f"--user={scratch.owner.pw_name}", "--skip-networking", "--skip-log-bin", "--skip-slave-start"]
     command += ["--event-scheduler=OFF", "--max-allowed-packet=1G", "--innodb-buffer-pool-size=64M"]
     command += ["--innodb-flush-log-at-trx-commit=0", f"--tmpdir={scratch.folder}", "--skip-name-resolve"]
-    command += ["--open-files-limit=65535"]
+    command.append(OPEN_FILES)
     with open(scratch.errors, "wb") as log_file:
         # A session of its own: it continues when this program has ended.
         server = subprocess.Popen(
