@@ -19,7 +19,8 @@ from typing import Any
 
 application = import_module(os.environ["QUORATE_NOVA_API"]).application
 hubs = import_module("eventlet.hubs")
-compute = import_module("nova.compute.api")
+calls = import_module("nova.compute.rpcapi")
+service_group = import_module("nova.servicegroup")
 errors = import_module("nova.exception")
 objects = import_module("nova.objects")
 
@@ -27,13 +28,16 @@ QUESTIONS = ("get_vnc_console", "get_console_output", "get_diagnostics", "get_in
 
 
 def if_host_is_up(method: Callable[..., Any]) -> Callable[..., Any]:
-    """A method of Nova's API that answers 409 for a server on a node that is down."""
+    """A call to a compute node that gives a 409 if the node is down.
+
+    The API's own methods can't be replaced instead: its controllers have taken them while they loaded.
+    """
 
     @functools.wraps(method)
     def checked(self: Any, context: Any, instance: Any, *arguments: Any, **options: Any) -> Any:
         if instance.host:
             service = objects.Service.get_by_compute_host(context.elevated(), instance.host)
-            if not self.servicegroup_api.service_is_up(service):
+            if not service_group.API().service_is_up(service):
                 raise errors.InstanceNotReady(instance_id=instance.uuid)
         return method(self, context, instance, *arguments, **options)
 
@@ -49,7 +53,7 @@ def separate() -> None:
 
 
 for name in QUESTIONS:
-    setattr(compute.API, name, if_host_is_up(getattr(compute.API, name)))
+    setattr(calls.ComputeAPI, name, if_host_is_up(getattr(calls.ComputeAPI, name)))
 import_module("neutron_retries").install()
 uwsgi: Any = import_module("uwsgi")
 share = uwsgi.post_fork_hook  # `quorate.node.shared_memory`

@@ -46,8 +46,8 @@ def test_no_process_waits_for_the_log_of_another(tmp_path: Path) -> None:
     (tmp_path / "nova/wsgi/osapi_compute.py").write_text(NOVA)
     (tmp_path / "nova/compute").mkdir()
     methods = "get_vnc_console = get_console_output = get_diagnostics = get_instance_diagnostics = print"
-    (tmp_path / "nova/compute/api.py").write_text(f"class API:\n    {methods}\n")
-    for module in ("exception", "objects"):
+    (tmp_path / "nova/compute/rpcapi.py").write_text(f"class ComputeAPI:\n    {methods}\n")
+    for module in ("exception", "objects", "servicegroup"):
         (tmp_path / f"nova/{module}.py").touch()
     (tmp_path / "neutron_retries.py").write_text("def install():\n    pass\n")
     entry, port = tmp_path / "entry.py", free_port()
