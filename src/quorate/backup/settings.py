@@ -5,11 +5,12 @@ needs, such as the key of the backups.
 """
 
 import asyncio
+import contextlib
 import gzip
 import hashlib
 import io
 import tarfile
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
 from pathlib import Path
 
 import pyrage
@@ -55,12 +56,7 @@ def fingerprint(file: Path, folder: Path, own: Mapping[str, bytes]) -> str:
 
 async def latest(target: Target, cluster: str, until: str = "") -> str:
     """The folder of the latest archive, or of the one that was current for the backup `until`. Raises Unusable."""
-    found = []
-    for folder in (cluster, cluster + SUFFIX):
-        view = await target.view(folder)
-        found += [
-            (name, folder) for name in await view.names(folder) if DESCRIPTION in await view.names(f"{folder}/{name}")
-        ]
+    found = await _archives(target, cluster)
     if earlier := [each for each in found if not until or each[0] <= until]:
         name, folder = max(earlier)
         return f"{folder}/{name}"
@@ -71,6 +67,30 @@ async def latest(target: Target, cluster: str, until: str = "") -> str:
     )
 
 
+async def _archives(target: Target, cluster: str) -> list[tuple[str, str]]:
+    """The name and the folder of each."""
+    found = []
+    for folder in (cluster, cluster + SUFFIX):
+        view = await target.view(folder)
+        found += [
+            (name, folder) for name in await view.names(folder) if DESCRIPTION in await view.names(f"{folder}/{name}")
+        ]
+    return found
+
+
+async def versions(target: Target, cluster: str, path: str, key: bytes, since: str) -> AsyncIterator[bytes]:
+    """A file of the state folder as it was for the backup `since`, and in all later archives. Skips damaged ones."""
+    found = sorted(await _archives(target, cluster))
+    current = max((each for each in found if each[0] <= since), default=("", ""))
+    for name, folder in (each for each in found if each >= current):
+        with contextlib.suppress(Unusable):
+            content = await _read(target, f"{folder}/{name}", key)
+            with tarfile.open(fileobj=io.BytesIO(content)) as archive:
+                for member in archive:
+                    if member.name.partition("/")[2] == path and (file := archive.extractfile(member)):
+                        yield file.read()
+
+
 async def restore(target: Target, path: str, into: Path, key: bytes) -> list[Path]:
     """Writes the files of an archive into a folder, and returns the topmost ones.
 
@@ -78,6 +98,10 @@ async def restore(target: Target, path: str, into: Path, key: bytes) -> list[Pat
         Unusable: the archive is missing, damaged or not ours.
         InputError: one of these files exists already.
     """
+    return await asyncio.to_thread(_unpack, await _read(target, path, key), into)
+
+
+async def _read(target: Target, path: str, key: bytes) -> bytes:
     where = str(target.folder / path)
     try:
         about = unseal(await target.read(f"{path}/{DESCRIPTION}"), key, where)
@@ -86,8 +110,8 @@ async def restore(target: Target, path: str, into: Path, key: bytes) -> list[Pat
         raise Unusable("this backup doesn't have the cluster file", where=where, todo=ANOTHER) from None
     if (about["path"], about["sha256"]) != (path, hashlib.sha256(data).hexdigest()):
         raise Unusable("this backup's archive of settings was changed or damaged", where=where, todo=ANOTHER)
-    content = pyrage.decrypt(data, [pyrage.x25519.Identity.from_str(key.decode())])
-    return await asyncio.to_thread(_unpack, content, into)
+    content: bytes = pyrage.decrypt(data, [pyrage.x25519.Identity.from_str(key.decode())])
+    return content
 
 
 def _unpack(content: bytes, into: Path) -> list[Path]:

@@ -33,6 +33,7 @@ keys               `keys`: compare and rotate the keys of the Identity service
 backup             `backup`: protect the cloud's data against deletion and destruction
 restore            `restore`: replace databases or tables by those of a backup
 backup_site        what these two share: options, the site with its key, the database's hosts
+restore_cloud      compares restored databases with the running cloud
 backup_extras      what a backup has besides the database
 backup_settings    backs up the cluster file and the state folder, also after a change
 backup_warnings    what `status` and `check` report about backups

@@ -21,7 +21,7 @@ from quorate.backup.logs import Running
 from quorate.backup.scratch import Comparison, Scratch
 from quorate.backup.selection import Selection
 from quorate.backup.targets import Target
-from quorate.cli import backup_extras, moment
+from quorate.cli import backup_extras, moment, restore_cloud
 from quorate.cli.backup_site import (
     RESTORING,
     SCRATCH,
@@ -39,11 +39,13 @@ from quorate.cli.backup_site import (
 from quorate.cli.backup_target import open_target
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
+from quorate.cli.restore_cloud import Prospect
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
 from quorate.converge import restored_accounts
 from quorate.errors import HostError, InputError, QuorateError, Refused
 from quorate.hosts import Hosts
 from quorate.live import active_on
+from quorate.reconcile import credentials
 from quorate.services.database import NAME, SOCKET
 
 LATEST = "latest"
@@ -176,10 +178,13 @@ class _Restoring:
             else:
                 selected = selection.of_databases(found, databases, chosen)
                 _show(chosen, found, selected.databases)
+            asyncio.run(self._foresee(node, found, selected)).show()
             if not yes:
                 typer.confirm(f"Replace these {'tables' if tables else 'databases'}?", abort=True)
             asyncio.run(self._copy_changes())
-            kept = asyncio.run(self._exchange(node, selected))
+            restored = restore_cloud.restored_tables(found, selected)
+            prospect = asyncio.run(self._foresee(node, found, selected))  # servers may have changed meanwhile
+            kept = asyncio.run(self._exchange(node, selected, prospect, credentials.TABLE in restored))
         finally:
             asyncio.run(self._clear(node))
         print(f"Restored: {selected}, as of {chosen.moment}.")
@@ -193,8 +198,18 @@ class _Restoring:
             print("Later changes can't be restored until the next backup. Run `quorate backup`.")
         if restored_accounts.TABLE in selected and (before := kept.get(restored_accounts.TABLE[0])):
             asyncio.run(self._restart_services(node, before))
+        failures = asyncio.run(restore_cloud.reconcile(self.site, restored, prospect))
         if backup_extras.IMAGE_TABLE in selected:
             backup_extras.restore_images(self.site, self.target, self.key)
+        if prospect.differences:
+            print(f"Differences that remain: {len(prospect.differences)}. `quorate status` lists them.")
+        if failures:
+            raise HostError(
+                "\n".join(f"{each.where}: {each.what}" for each in failures),
+                where="after the restore",
+                means="The databases are restored, but the cloud doesn't agree with them yet.",
+                todo="Solve the problem, then run the same command again.",
+            )
 
     async def _fill(self, hosts: Hosts, scratch: Scratch) -> None:
         """Restores the backup, and the changes after it, into a second server."""
@@ -211,11 +226,24 @@ class _Restoring:
             with progress().phase("Compare it with the data in use"):
                 return scratch.host.name, await scratch.compare()
 
-    async def _exchange(self, node: str, selected: Selection) -> dict[str, str]:
+    async def _foresee(self, node: str, found: Comparison, selected: Selection) -> Prospect:
+        async with self.site.hosts() as hosts:
+            scratch = Scratch(await hosts.host(node), SOCKET, RESTORING)
+            return await restore_cloud.foresee(self.site, hosts, scratch, found, selected)
+
+    async def _exchange(
+        self, node: str, selected: Selection, prospect: Prospect, has_credentials: bool
+    ) -> dict[str, str]:
         async with self.site.hosts() as hosts:
             if (active := await active_on(hosts, self.site.design, NAME)) != node:
                 raise Refused(f"the database has moved from {node} to {active}", todo="Run the same command again.")
             scratch = Scratch(await hosts.host(node), SOCKET, RESTORING)
+            if prospect.corrections or prospect.differences:
+                await restore_cloud.correct(self.site, scratch, prospect)
+            if has_credentials and self.site.design.keys:
+                unread = await restore_cloud.correct_credentials(self.site, scratch, self.target, self.chosen, self.key)
+                for identity in unread:
+                    print(f"No backup has the key of a credential. Delete it: `openstack credential delete {identity}`")
             stamp = time.strftime("%Y%m%d_%H%M%S", time.gmtime())
             with progress().phase(f"Replace {selected}"):
                 return await scratch.exchange(selected.databases, stamp, selected.tables)

@@ -10,7 +10,7 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from quorate.cli import backup_warnings
+from quorate.cli import backup_warnings, restore_cloud
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
 from quorate.converge import aside, compute_nodes, volume_stores
 from quorate.converge.aside import Aside
@@ -34,7 +34,7 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
     """
     site = Site.open(file).enter()
 
-    async def look() -> tuple[State, list[Aside], dict[str, str], list[str]]:
+    async def look() -> tuple[State, list[Aside], dict[str, str], list[str], list[str]]:
         async with site.hosts() as hosts:
             state = await read_twice(hosts, site.design)
             reachable = tuple(node.name for node in state.nodes.values() if node.reachable)
@@ -43,12 +43,14 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
                 state,
                 unused,
                 *await asyncio.gather(
-                    compute_nodes.look(hosts, site.design), volume_stores.failures(hosts, site.cluster)
+                    compute_nodes.look(hosts, site.design),
+                    volume_stores.failures(hosts, site.cluster),
+                    restore_cloud.unsolved(site, hosts),
                 ),
             )
 
-    state, unused, of_compute_nodes, of_stores = asyncio.run(look())
-    missing, warnings = unmet(site.design, state) + of_stores, backup_warnings.of_running(site, state)
+    state, unused, of_compute_nodes, of_stores, of_restore = asyncio.run(look())
+    missing, warnings = unmet(site.design, state) + of_stores, backup_warnings.of_running(site, state) + of_restore
     warnings += [
         f"{each.host} had data that the database may lack. It is set aside in {each.name}. `quorate clean` deletes it."
         for each in unused

@@ -70,6 +70,9 @@ inspect         reads the state of a node, for `quorate apply`, `plan` and `stat
 inspect_disks, inspect_files, inspect_sql
                 its parts; it imports them
 galera_servers  the state of Galera's servers, and the one with the clients; other programs import it
+domains         lists the servers in libvirt
+ovn_sync        makes OVN's database equal to Neutron's after a restore
+network_caches  makes Nova read the addresses of servers from Neutron again
 ceph_access     tests keys and pools of Ceph
 logins          tests accounts at the services of a node
 owner           verified connections to the services of a node; the programs before and after import it

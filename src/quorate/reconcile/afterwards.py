@@ -1,0 +1,85 @@
+"""What must follow the exchange of databases. Each step is idempotent."""
+
+import asyncio
+from collections.abc import Callable, Iterable
+
+from quorate import node
+from quorate.cluster.model import Cluster
+from quorate.converge import Converging, plan, steps
+from quorate.converge.apply import run
+from quorate.converge.identity import BootstrapIdentity, Register
+from quorate.design.model import Design
+from quorate.errors import HostError
+from quorate.hosts import CommandFailed, Host, Hosts
+from quorate.progress import Say
+from quorate.services import database_plugin, memcached
+
+TIMEOUT = 3600.0
+"""Seconds. OpenStack's tools compare every object."""
+FLUSH = f"""
+import socket
+with socket.create_connection(("127.0.0.1", {memcached.PORT}), 5) as cache:
+    cache.sendall(b"flush_all\\r\\n")
+    assert cache.recv(4) == b"OK\\r\\n"
+"""
+NEUTRON = "/etc/neutron/neutron.conf"
+HEAL, AUDIT = ("heal_allocations", "--skip-port-allocations"), ("audit", "--delete")
+SUCCESSES = (0, 4)
+"""Exit statuses of both: 4 means that nothing was missing, or that something was deleted."""
+
+
+async def flush_caches(hosts: Hosts, design: Design) -> None:
+    """Empties memcached on all hosts. A cache that doesn't answer keeps its entries for five minutes at most."""
+
+    async def flush(name: str) -> None:
+        await (await hosts.host(name)).run("python3", "-I", "-S", "-c", FLUSH)
+
+    names = [name for name, host in design.hosts.items() if memcached.UNIT in {unit.name for unit in host.units}]
+    await asyncio.gather(*map(flush, names), return_exceptions=True)
+
+
+async def set_passwords(
+    hosts: Hosts, cluster: Cluster, design: Design, secret: Callable[[str], bytes], say: Say
+) -> None:
+    """Gives the accounts in Identity their current passwords and roles, as `apply` would. Makes no other change."""
+    all_steps = steps(design, secret)
+    view = await Converging(cluster, design, all_steps, hosts).inspect()
+    for planned in plan.differing([each for each in all_steps if isinstance(each, BootstrapIdentity | Register)], view):
+        await run(planned.step, hosts, view, say)
+
+
+async def synchronise_ovn(hosts: Hosts, design: Design) -> None:
+    """Makes OVN's database equal to Neutron's."""
+    await _as_neutron(hosts, design, "ovn_sync", "--ovn-neutron_sync_mode", "repair")
+
+
+async def refresh_addresses(hosts: Hosts, design: Design, servers: Iterable[str]) -> None:
+    """Makes Nova's copy of these servers' ports and floating IPs equal to Neutron's."""
+    await _as_neutron(hosts, design, "network_caches", text="\n".join(servers))
+
+
+async def _as_neutron(hosts: Hosts, design: Design, program: str, *options: str, text: str = "") -> None:
+    host = await _any_of(hosts, design, "network")
+    under: tuple[str, ...] = ("runuser", "--user", "neutron", "--", "env", f"PYTHONPATH={database_plugin.FOLDER}")
+    under += ("python3", "-P", "-c", "import sys; _, text, *sys.argv = sys.argv; exec(text)", node.source(program))
+    await host.run(program, "--config-file", NEUTRON, *options, input=text, under=under, timeout=TIMEOUT)
+
+
+async def synchronise_placement(hosts: Hosts, design: Design, *, deletes: bool) -> None:
+    """Adds the allocations of Nova's servers that Placement lacks. With `deletes`, removes those of no such server."""
+    host = await _any_of(hosts, design, "compute")
+    for words in (HEAL, AUDIT) if deletes else (HEAL,):
+        command = ("nova-manage", "placement", *words)
+        done = await host.run(*command, under=("runuser", "--user", "nova", "--"), check=False, timeout=TIMEOUT)
+        if done.status not in SUCCESSES:
+            raise CommandFailed(host.name, command, done.status, done.stdout, done.stderr)
+
+
+async def _any_of(hosts: Hosts, design: Design, service: str) -> Host:
+    *others, last = design.services[service].hosts
+    for name in others:
+        try:
+            return await hosts.host(name)
+        except HostError:
+            continue
+    return await hosts.host(last)

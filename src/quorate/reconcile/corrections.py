@@ -1,0 +1,73 @@
+"""Changes of the restored data, so that the services do no harm to the servers that exist. Pure.
+
+They are made in the second server, before the exchange. So no service ever sees the data without them.
+"""
+
+from collections.abc import Container, Iterator
+from dataclasses import dataclass
+
+from quorate.backup.scratch import Table
+from quorate.reconcile.reality import Domain, Reality
+from quorate.reconcile.records import SERVERS, VOLUMES, Records, literal
+
+BINDINGS, ALLOCATIONS = ("neutron", "ml2_port_bindings"), ("placement", "allocations")
+
+RUNS = "UPDATE nova.instances SET vm_state = 'active', power_state = 1, task_state = NULL WHERE uuid = {server};"
+MOVES = {
+    SERVERS: """
+UPDATE nova.instances AS server JOIN nova.compute_nodes AS node ON node.host = {host} AND node.deleted = 0
+SET server.host = node.host, server.node = node.hypervisor_hostname, server.compute_id = node.id
+WHERE server.uuid = {server};""",
+    # A second binding is the destination of a migration.
+    BINDINGS: """
+DELETE FROM neutron.ml2_port_bindings
+WHERE status <> 'ACTIVE' AND port_id IN (SELECT id FROM neutron.ports WHERE device_id = {server});
+UPDATE neutron.ml2_port_bindings AS binding JOIN neutron.ports AS port ON port.id = binding.port_id
+SET binding.host = {host} WHERE port.device_id = {server};
+UPDATE IGNORE neutron.ml2_port_binding_levels AS level JOIN neutron.ports AS port ON port.id = level.port_id
+SET level.host = {host} WHERE port.device_id = {server};""",
+    ALLOCATIONS: """
+UPDATE placement.allocations AS allocation
+JOIN placement.resource_providers AS old ON old.id = allocation.resource_provider_id AND old.name IN ({hosts})
+JOIN placement.resource_providers AS new ON new.name = {host}
+SET allocation.resource_provider_id = new.id WHERE allocation.consumer_id = {server};""",
+}
+"""Nova would start a second copy on the earlier host, and OVN would cut the connections on the present one."""
+IN_USE = "UPDATE cinder.volumes SET status = 'in-use', attach_status = 'attached' WHERE id = {volume};"
+
+
+@dataclass(frozen=True)
+class Correction:
+    """Statements, and what they mean to the operator; that is empty for routine."""
+
+    statements: str
+    text: str = ""
+
+
+def find(then: Records, reality: Reality, restored: Container[Table]) -> Iterator[Correction]:
+    """The corrections of the tables that are restored."""
+    hosts = ", ".join(map(literal, sorted({*reality.hosts, *reality.silent})))
+    for domain in reality.domains.values():
+        yield from _of_server(domain, then, restored, hosts)
+    if SERVERS in restored and reality.domains:  # a new server must not get the name that libvirt has for another one
+        following = max(domain.number for domain in reality.domains.values()) + 1
+        yield Correction(
+            "SET @next = (SELECT AUTO_INCREMENT FROM information_schema.TABLES"  # noqa: S608  a number
+            " WHERE TABLE_SCHEMA = 'nova' AND TABLE_NAME = 'instances');"
+            f" EXECUTE IMMEDIATE CONCAT('ALTER TABLE nova.instances AUTO_INCREMENT = ', GREATEST(@next, {following}));"
+        )
+
+
+def _of_server(domain: Domain, then: Records, restored: Container[Table], hosts: str) -> Iterator[Correction]:
+    values = {"server": literal(domain.id), "host": literal(domain.host), "hosts": hosts}
+    name, record = f"Server {domain.name} ({domain.id})", then.servers.get(domain.id) if SERVERS in restored else None
+    if record and domain.is_running and (record.state == "stopped" or record.task == "powering-off"):
+        yield Correction(RUNS.format_map(values), f"{name} was off then. It keeps running.")
+    moves = "".join(statements for table, statements in MOVES.items() if table in restored)
+    has_moved = record and record.host not in (None, domain.host)
+    text = f"{name} was on {record.host} then. It stays on {domain.host}." if record and has_moved else ""
+    yield Correction(moves.format_map(values), text)
+    for volume in domain.volumes if VOLUMES in restored else ():
+        if volume in then.volumes and then.volumes[volume].status != "in-use":
+            text = f"Volume {volume} was {then.volumes[volume].status} then. It stays in use, and can't be deleted."
+            yield Correction(IN_USE.format(volume=literal(volume)), text)

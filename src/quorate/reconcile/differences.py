@@ -1,0 +1,98 @@
+"""Differences between the databases and reality that only an operator can solve, each with its command. Pure."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from quorate.reconcile.reality import Domain, Reality
+from quorate.reconcile.records import Records
+
+NEWER_SERVER, NEWER_VOLUME, DELETED_VOLUME = "newer-server", "newer-volume", "deleted-volume"
+
+
+@dataclass(frozen=True)
+class Difference:
+    """One object that differs."""
+
+    kind: str
+    id: str
+    text: str
+
+
+def of_servers(records: Records, reality: Reality) -> Iterator[Difference]:
+    """Servers, with their volumes and ports."""
+    for domain in reality.domains.values():
+        if domain.id in records.servers:
+            yield from _of_known_server(domain, records)
+        else:
+            yield _unknown(domain)
+    for identity, server in records.servers.items():
+        if identity not in reality.domains and server.host in reality.hosts:
+            text = (
+                f"Server {server.name} isn't on {server.host} any more. Remove it: `openstack server delete {identity}`"
+            )
+            yield Difference("deleted-server", identity, text)
+
+
+def _unknown(domain: Domain) -> Difference:
+    text = f"Server {domain.name} ({domain.id}) on {domain.host} is unknown to Nova. It stays as it is."
+    for device in domain.layered:
+        text += f" Nova deletes its image in a day, unless you run there: `virsh blockpull {domain.id} {device}`."
+    text += f" To remove it, run there: `virsh destroy {domain.id}; virsh undefine {domain.id}`"
+    return Difference(NEWER_SERVER, domain.id, text)
+
+
+def _of_known_server(domain: Domain, records: Records) -> Iterator[Difference]:
+    server, name = records.servers[domain.id], f"server {domain.name}"
+    if server.host != domain.host:
+        text = (
+            f"Server {domain.name} ({domain.id}) is on {domain.host}, and Nova has it on {server.host or 'no host'}. "
+            f"Before you start or unshelve it, run on {domain.host}: `virsh destroy {domain.id}; virsh undefine "
+            f"{domain.id}`"
+        )
+        yield Difference("moved-server", domain.id, text)
+    elif server.task:
+        text = f"Nova has {name} in the task {server.task}. If that doesn't end: `openstack server set --state active"
+        yield Difference("busy-server", domain.id, f"{text} {domain.id}`")
+    for volume, device in domain.volumes.items():
+        if (domain.id, volume) not in records.attachments:
+            text = (
+                f"Nova doesn't know that {name} has volume {volume}, and its next start would lack it. Run on "
+                f"{domain.host}: `virsh detach-disk {domain.id} {device} --persistent`. Then: `openstack volume set "
+                f"--state available --detached {volume}; openstack server add volume {domain.id} {volume}`"
+            )
+            yield Difference("newer-attachment", volume, text)
+    for owner, volume in sorted(records.attachments):
+        if owner == domain.id and volume not in domain.volumes:
+            text = (
+                f"Volume {volume} was detached from {name}, and its next start would attach it again. Before that: "
+                f"`openstack server remove volume {domain.id} {volume}`"
+            )
+            yield Difference("deleted-attachment", volume, text)
+    for port in domain.ports:
+        if port not in records.ports:
+            text = (
+                f"Port {port} of {name} is unknown to Neutron, and has no connection. Give it a new one: `openstack "
+                f"server add network {domain.id} NETWORK`"
+            )
+            yield Difference("newer-port", port, text)
+    for port, owner in records.ports.items():
+        if owner == domain.id and port not in domain.ports:
+            text = f"Port {port} was detached from {name}. Remove it: `openstack server remove port {domain.id} {port}`"
+            yield Difference("deleted-port", port, text)
+
+
+def of_volumes(then: Records, now: Records) -> Iterator[Difference]:
+    """Volumes that were created or deleted since the chosen moment."""
+    for identity, volume in now.volumes.items():
+        if identity not in then.volumes:
+            text = (
+                f"Volume {volume.name or ''} ({identity}) is unknown to Cinder. Its data stays in the store. To use it "
+                f"again: `cinder manage HOST@BACKEND volume-{identity}`"
+            )
+            yield Difference(NEWER_VOLUME, identity, text)
+    for identity in sorted(now.deleted_volumes & then.volumes.keys()):
+        text = (
+            f"Volume {then.volumes[identity].name or ''} ({identity}) was deleted, and has no data. Remove it: "
+            f"`openstack volume delete --force {identity}`"
+        )
+        yield Difference(DELETED_VOLUME, identity, text)
