@@ -65,7 +65,8 @@ async def foresee(site: Site, hosts: Hosts, scratch: Scratch, found: Comparison,
     now = await records.read(in_use)
     then = await records.read(in_use | records.sources(Sql(scratch.host, scratch.socket), restored))
     real = await reality.look(hosts, site.design.compute_hosts)
-    remaining = (*differences.of_servers(then, real), *differences.of_volumes(then, now))
+    corrected = corrections.corrected(then, real, restored)
+    remaining = (*differences.of_servers(corrected, real), *differences.of_volumes(then, now))
     servers = tuple(each for each in real.domains if each in then.servers and then.servers[each].host)
     return Prospect(tuple(corrections.find(then, real, restored)), remaining, real.silent, servers)
 
@@ -99,7 +100,7 @@ async def reconcile(site: Site, restored: Container[Table], prospect: Prospect) 
         if "identity" in design.services and restored_accounts.TABLE in restored:
             await step(
                 "Set the passwords of services",
-                lambda say: afterwards.set_passwords(hosts, site.cluster, design, site.secret, say),
+                lambda say: afterwards.set_passwords(hosts, design, site.secret, say),
             )
         if "network" in design.services and PORTS in restored:
             await step("Synchronise OVN", lambda _: afterwards.synchronise_ovn(hosts, design))

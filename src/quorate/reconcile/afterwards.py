@@ -1,16 +1,17 @@
 """What must follow the exchange of databases. Each step is idempotent."""
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Callable, Iterable
 
 from quorate import node
-from quorate.cluster.model import Cluster
-from quorate.converge import Converging, plan, steps
-from quorate.converge.apply import run
-from quorate.converge.identity import BootstrapIdentity, Register
+from quorate.converge import databases, identity
+from quorate.converge.apply import raise_any, run
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import CommandFailed, Host, Hosts
+from quorate.hosts.facts import HostState, Request
+from quorate.hosts.inspection import inspect_hosts
 from quorate.progress import Say
 from quorate.services import database_plugin, memcached
 
@@ -38,14 +39,25 @@ async def flush_caches(hosts: Hosts, design: Design) -> None:
     await asyncio.gather(*map(flush, names), return_exceptions=True)
 
 
-async def set_passwords(
-    hosts: Hosts, cluster: Cluster, design: Design, secret: Callable[[str], bytes], say: Say
-) -> None:
+async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], bytes], say: Say) -> None:
     """Gives the accounts in Identity their current passwords and roles, as `apply` would. Makes no other change."""
-    all_steps = steps(design, secret)
-    view = await Converging(cluster, design, all_steps, hosts).inspect()
-    for planned in plan.differing([each for each in all_steps if isinstance(each, BootstrapIdentity | Register)], view):
-        await run(planned.step, hosts, view, say)
+    host = await _any_of(hosts, design, "identity")
+    schema = next(each for each in design.schemas if each.name == databases.IDENTITY)
+    steps = (
+        identity.bootstrap(host.name, schema, secret),
+        identity.register(design.endpoints, design.accounts, (host.name,), secret),
+    )
+    requests = defaultdict(
+        Request, databases.create(design.schemas, design.services["database"].hosts, secret).requests()
+    )
+    for step in steps:
+        requests[host.name] |= step.requests()[host.name]
+    answers = await inspect_hosts(hosts, requests)
+    raise_any([answers[host.name]])  # others may be off
+    view = {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+    for step in steps:
+        if step.differs(view):
+            await run(step, hosts, view, say)
 
 
 async def synchronise_ovn(hosts: Hosts, design: Design) -> None:
@@ -68,7 +80,7 @@ async def _as_neutron(hosts: Hosts, design: Design, program: str, *options: str,
 async def synchronise_placement(hosts: Hosts, design: Design, *, deletes: bool) -> None:
     """Adds the allocations of Nova's servers that Placement lacks. With `deletes`, removes those of no such server."""
     host = await _any_of(hosts, design, "compute")
-    for words in (HEAL, AUDIT) if deletes else (HEAL,):
+    for words in (AUDIT, HEAL) if deletes else (HEAL,):
         command = ("nova-manage", "placement", *words)
         done = await host.run(*command, under=("runuser", "--user", "nova", "--"), check=False, timeout=TIMEOUT)
         if done.status not in SUCCESSES:

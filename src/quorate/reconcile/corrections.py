@@ -4,7 +4,7 @@ They are made in the second server, before the exchange. So no service ever sees
 """
 
 from collections.abc import Container, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from quorate.backup.scratch import Table
 from quorate.reconcile.reality import Domain, Reality
@@ -17,7 +17,7 @@ MOVES = {
     SERVERS: """
 UPDATE nova.instances AS server JOIN nova.compute_nodes AS node ON node.host = {host} AND node.deleted = 0
 SET server.host = node.host, server.node = node.hypervisor_hostname, server.compute_id = node.id
-WHERE server.uuid = {server};""",
+WHERE server.uuid = {server} AND server.host IS NOT NULL;""",
     # A second binding is the destination of a migration.
     BINDINGS: """
 DELETE FROM neutron.ml2_port_bindings
@@ -56,6 +56,16 @@ def find(then: Records, reality: Reality, restored: Container[Table]) -> Iterato
             " WHERE TABLE_SCHEMA = 'nova' AND TABLE_NAME = 'instances');"
             f" EXECUTE IMMEDIATE CONCAT('ALTER TABLE nova.instances AUTO_INCREMENT = ', GREATEST(@next, {following}));"
         )
+
+
+def corrected(then: Records, reality: Reality, restored: Container[Table]) -> Records:
+    """The records with the hosts that the corrections give to servers."""
+    moved = {
+        identity: server._replace(host=reality.domains[identity].host)
+        for identity, server in then.servers.items()
+        if SERVERS in restored and server.host and identity in reality.domains
+    }
+    return replace(then, servers={**then.servers, **moved})
 
 
 def _of_server(domain: Domain, then: Records, restored: Container[Table], hosts: str) -> Iterator[Correction]:
