@@ -21,8 +21,9 @@ def clean(
     yes: Annotated[bool, typer.Option("--yes", help="Don't ask.")] = False,
     file: ClusterFile = DEFAULT_FILE,
 ) -> None:
-    """Delete databases and volumes that aren't in the cluster file any more, and copies that Galera has set aside.
+    """Delete databases, volumes and copies of data that are set aside.
 
+    They have left the cluster file, or a Galera server has kept them before a state transfer.
     Lists them, and asks before it deletes anything. `apply` never does.
     """
     site = Site.open(file).enter()

@@ -14,10 +14,8 @@ SUMMARIES = {
     "apply": "Configure the hosts and the cluster as in the cluster file, and wait until the cluster is ready.",
     "status": "Show nodes, quorum, links, fencing, services, replication and failures.",
     "verify": "Run OpenStack's own tests (Tempest) against the cloud, and delete what they have created.",
-    "recover": (
-        "Continue with one copy of a service's data, after a split brain or the final loss of the last active node."
-    ),
-    "clean": "Delete databases and volumes that aren't in the cluster file any more.",
+    "recover": "Continue with one copy of a service's data, after a split brain or the final loss of a node.",
+    "clean": "Delete databases, volumes and copies of data that are set aside.",
     "drill": "Inject a fault while clients write, and measure the outage and lost writes.",
     "report": "Write a report of saved drills (`quorate report FOLDER`), or compare them.",
     "keys": "Compare and rotate the keys of the Identity service.",

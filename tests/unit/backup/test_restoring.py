@@ -168,6 +168,6 @@ def test_without_the_database_no_backup_remains(sshd: Sshd, server: Server, targ
         async with scratch_of(sshd, server) as scratch:
             await making.make(scratch.host, "/nowhere", target, "lab", key, print)
 
-    with pytest.raises(HostError, match="the database has closed the connection"):
+    with pytest.raises(HostError, match="Can't connect to local server"):
         asyncio.run(make())
     assert asyncio.run(target.names("lab")) == []
