@@ -21,7 +21,7 @@ check: setup
 	.venv/bin/mypy
 	.venv/bin/lint-imports
 
-# What is too long for CI: the stock client through every failure, drills without a lab, more drills, passwords. Root, over an hour.
+# What is too long for CI: the stock client through every failure, drills without a lab, more drills, passwords. Root, several hours.
 test-long: setup
 	.venv/bin/pytest -m long
 

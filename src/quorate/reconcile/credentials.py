@@ -6,7 +6,7 @@ Two rotations remove the key of an earlier backup from all hosts. The copies of 
 import hashlib
 from collections.abc import AsyncIterable
 
-from cryptography.fernet import Fernet
+from cryptography.fernet import Fernet, InvalidToken
 
 from quorate.credentials.keyring import KeyRing
 from quorate.reconcile.records import Sql, literal
@@ -24,13 +24,16 @@ async def encrypt_again(server: Sql, current: KeyRing, earlier: AsyncIterable[by
             keys |= _by_hash(KeyRing.parse(secret))
             if needed <= keys.keys():
                 break
-    updates = []
+    updates, unreadable = [], []
     for identity, hash_, blob in rows:
-        if hash_ in keys:
+        try:
             again = Fernet(primary).encrypt(Fernet(keys[hash_]).decrypt(blob)).decode()
+        except (KeyError, InvalidToken):
+            unreadable.append(identity)
+        else:
             updates.append(UPDATE.format(*map(literal, (_hash(primary), again, identity))))
     await server.run("\n".join(updates))
-    return [identity for identity, hash_, _ in rows if hash_ not in keys]
+    return unreadable
 
 
 def _by_hash(ring: KeyRing) -> dict[str, str]:
