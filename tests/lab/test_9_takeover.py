@@ -12,25 +12,33 @@ from pathlib import Path
 
 import pytest
 
+from quorate.lab import Lab
+
 from .conftest import EXAMPLES, QUORATE, Site, lab
+from .writing import create_table, rows, writing
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
-RELEASED = "e982210"
+RELEASED, WITH_GALERA = "e982210", "87c00af0"
 REPOSITORY = Path(__file__).parents[2]
 POLLING = Path(__file__).parent / "polling.py"
 CLIENTS = ("database=sql:10.20.0.20:3306", "identity=https:10.20.0.21:5000", "image=https:10.20.0.21:9292")
 
 
+def release(commit: str, folder: Path) -> dict[str, str]:
+    """The environment in which `quorate` is that of an earlier commit."""
+    archive = subprocess.run(["git", "archive", commit, "src"], cwd=REPOSITORY, capture_output=True, check=False)
+    if archive.returncode:
+        pytest.skip(f"commit {commit} isn't in this clone")
+    subprocess.run(["tar", "--extract", f"--directory={folder}"], input=archive.stdout, check=True)
+    return {**os.environ, "PYTHONPATH": str(folder / "src")}
+
+
 @pytest.fixture
 def released(tmp_path: Path) -> Iterator[Site]:
     """A cluster as the previous release builds it, with a row in its database."""
-    archive = subprocess.run(["git", "archive", RELEASED, "src"], cwd=REPOSITORY, capture_output=True, check=False)
-    if archive.returncode:
-        pytest.skip(f"commit {RELEASED} isn't in this clone")
-    subprocess.run(["tar", "--extract", f"--directory={tmp_path}"], input=archive.stdout, check=True)
+    old = release(RELEASED, tmp_path)
     for site in lab(tmp_path / "lab.yaml", EXAMPLES / "lab.yaml"):
-        old = {**os.environ, "PYTHONPATH": str(tmp_path / "src")}
         subprocess.run([QUORATE, "apply", "--file", site.file], env=old, check=True)
         site.on(_database(site), "mariadb", "-e", "CREATE DATABASE kept; CREATE TABLE kept.row SELECT 42 AS answer")
         yield site
@@ -49,6 +57,35 @@ def test_it_is_taken_over_without_an_outage(released: Site) -> None:
     assert max(longest.values()) < 5, "a single slow answer on a busy machine, but no restart of the database"
     assert released.on(_database(released), "mariadb", "-N", "-e", "SELECT answer FROM kept.row").strip() == "42"
     assert released.json("apply")["changed"] is False
+
+
+def test_a_galera_cluster_and_its_backups_are_taken_over(tmp_path: Path) -> None:
+    old, example = release(WITH_GALERA, tmp_path), tmp_path / "example.yaml"
+    text = (EXAMPLES / "galera.yaml").read_text()
+    example.write_text("token: 3s\n" + text.replace("galera}", f"galera, backup: {{to: {tmp_path}/backups}}}}"))
+    for site in lab(tmp_path / "galera.yaml", example, "--nodes", "containers"):
+
+        def as_before(*words: str, site: Site = site) -> None:
+            subprocess.run([QUORATE, *words, "--file", site.file], env=old, check=True)
+
+        as_before("apply")
+        create_table(site, "ctl1")
+        site.sql("ctl1", "CREATE DATABASE kept; CREATE TABLE kept.row (n INT PRIMARY KEY) SELECT 1 AS n")
+        as_before("backup")
+        site.sql("ctl1", "INSERT INTO kept.row VALUES (2)")
+        as_before("backup", "logs")
+        with writing(site) as written:
+            site.quorate("apply")
+        assert written["longest"] < 5
+        assert rows(site, "ctl2") >= set(written["acknowledged"])
+        assert site.json("apply")["changed"] is False
+        site.quorate("backup", "verify")
+
+        Lab(site.state / "lab").destroy()
+        site.quorate("lab", "up", "--nodes", "containers")
+        site.quorate("apply")
+        site.quorate("restore", "--at", "latest", "--yes")
+        assert site.sql("ctl2", "SELECT n FROM kept.row").split() == ["1", "2"]
 
 
 def _database(site: Site) -> str:

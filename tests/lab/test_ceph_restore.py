@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from quorate.drill.server.first import HOST
+from quorate.lab import Lab
 
 from .conftest import Site, await_that
 from .test_5_total_loss import openstack
@@ -91,3 +92,24 @@ def test_servers_and_volumes_are_safe_in_a_restore_of_everything(reference: Site
     openstack(reference, "server", "remove", "volume", "first", volume)
     reference.quorate("backup", "--to", str(tmp_path))  # with the replaced ones, it has over 1,024 tables
     reference.quorate("backup", "clean", "--yes")
+
+
+@pytest.mark.long
+def test_a_server_outlives_all_controllers(reference: Site, tmp_path: Path) -> None:
+    before = first(reference)
+    process = ("pgrep", "--full", f"qemu-system.*{before['id']}")
+    qemu = reference.on(before[HOST], *process)
+    reference.quorate("backup", "--to", str(tmp_path))
+    for machine in map(Lab(reference.state / "lab").machine, ("ctl1", "ctl2", "ctl3")):
+        machine.power_off()
+        machine.erase()
+    reference.quorate("lab", "up")
+    assert "Ready" in reference.quorate("apply", status=None).stdout, "except for compute nodes, which Nova lacks"
+    restore(reference, tmp_path)
+
+    assert_writes(reference, before["addresses"]["first"][-1])
+    assert reference.on(before[HOST], *process) == qemu
+    reference.await_ready()
+    openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
+    assert first(reference)[HOST] != before[HOST]
+    reference.quorate("verify", "--only", "smoke.*compute|compute.*smoke")
