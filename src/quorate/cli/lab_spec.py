@@ -122,6 +122,8 @@ def _provider_networks(cluster: Cluster) -> Iterator[NetworkSpec]:
 
 def _memory(services: Services) -> str:
     """The memory of a machine. It takes only what its programs use."""
+    if services.compute and services.block_storage and services.block_storage.backup:
+        return "5G"  # cinder-backup takes 400 MB on the node that also has the database and the volumes
     if services.compute or services.network or services.block_storage or services.orchestration:
         return "4G"
     return "1G" if list(services.declared()) == ["database"] else "2G"
