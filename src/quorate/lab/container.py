@@ -25,7 +25,7 @@ from pathlib import Path
 from quorate.errors import LabError
 from quorate.lab.command import require, run
 from quorate.lab.network import Namespace, inner_end
-from quorate.lab.process import Process
+from quorate.lab.process import END_SECONDS, Process
 
 RESTART = "is being rebooted."
 """The last message of systemd-nspawn for a container that asks for a restart."""
@@ -33,8 +33,6 @@ HIERARCHIES = (Path("/sys/fs/cgroup"), Path("/sys/fs/cgroup/unified"))
 """The places of cgroup v2: on a host that has no other version, and on one that has both."""
 ADDED = "CAP_NET_ADMIN,CAP_IPC_LOCK"
 DROPPED = "CAP_SYS_TIME,CAP_SYS_MODULE,CAP_SYS_RAWIO,CAP_SYSLOG,CAP_AUDIT_CONTROL,CAP_MAC_ADMIN,CAP_MAC_OVERRIDE"
-END_SECONDS = 60
-"""The longest time that killed processes take to end."""
 
 # `volatile` skips flushes: the page cache survives the power cut of a container anyway. It leaves a mark in `work`.
 BOOT = """\

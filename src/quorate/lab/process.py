@@ -11,6 +11,9 @@ from pathlib import Path
 
 from quorate.errors import LabError
 
+END_SECONDS = 60
+"""The longest time that killed processes take to end. A kernel with gigabytes of memory needs over ten seconds."""
+
 
 class Process:
     """A process group, identified by its file. The start time tells it from a later process with the same pid."""
@@ -60,10 +63,10 @@ class Process:
             return
         with contextlib.suppress(ProcessLookupError):
             os.killpg(pid, signal.SIGKILL)
-        deadline = time.monotonic() + 10
+        deadline = time.monotonic() + END_SECONDS
         while self.pid() is not None:
             if time.monotonic() > deadline:
-                raise LabError(f"process {pid} still runs 10 s after SIGKILL", where=str(self.file))
+                raise LabError(f"process {pid} still runs {END_SECONDS} s after SIGKILL", where=str(self.file))
             time.sleep(0.005)  # it may not be a child of this process, so wait(2) can't be used
 
 
