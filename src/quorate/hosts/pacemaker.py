@@ -4,6 +4,7 @@ After a split, every partition has a coordinator and a status of its own. The pa
 the other nodes. Its coordinator (DC) has the latest status, so that one is used if the coordinator answers.
 """
 
+import functools
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
@@ -164,8 +165,14 @@ def _document(answer: HostState, tool: str) -> Element | None:
     output = answer.outputs.get(tool)
     if output is None or output.status != 0:
         return None
+    return _parsed(output.stdout)
+
+
+@functools.lru_cache(maxsize=16)
+def _parsed(text: str) -> Element | None:
+    """Each step of a plan asks for the same documents. So they are shared: change only copies."""
     try:
-        return etree.fromstring(output.stdout.encode(), PARSER)
+        return etree.fromstring(text.encode(), PARSER)
     except etree.XMLSyntaxError:
         return None
 
