@@ -112,4 +112,4 @@ def test_a_server_outlives_all_controllers(reference: Site, tmp_path: Path) -> N
     reference.await_ready()
     openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
     assert first(reference)[HOST] != before[HOST]
-    reference.quorate("verify", "--only", "smoke.*compute|compute.*smoke")
+    reference.quorate("verify", "--only", "test_create_server.ServersTestJSON.*smoke")

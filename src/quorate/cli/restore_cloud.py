@@ -104,6 +104,8 @@ async def reconcile(site: Site, restored: Container[Table], prospect: Prospect) 
             )
         if "network" in design.services and PORTS in restored:
             await step("Synchronise OVN", lambda _: afterwards.synchronise_ovn(hosts, design))
+            if up := [name for name in design.compute_hosts if name not in prospect.silent]:
+                await step("Connect compute nodes to OVN", lambda say: afterwards.reconnect_chassis(hosts, up, say))
         if prospect.servers and (PORTS in restored or SERVERS in restored):
             title = "Refresh the addresses of servers in Nova"
             await step(title, lambda _: afterwards.refresh_addresses(hosts, design, prospect.servers))

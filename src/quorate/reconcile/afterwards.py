@@ -13,7 +13,7 @@ from quorate.hosts import CommandFailed, Host, Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
 from quorate.progress import Say
-from quorate.services import database_plugin, memcached
+from quorate.services import database_plugin, hypervisor, memcached
 
 TIMEOUT = 3600.0
 """Seconds. OpenStack's tools compare every object."""
@@ -63,6 +63,23 @@ async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], by
 async def synchronise_ovn(hosts: Hosts, design: Design) -> None:
     """Makes OVN's database equal to Neutron's."""
     await _as_neutron(hosts, design, "ovn_sync", "--ovn-neutron_sync_mode", "repair")
+
+
+async def reconnect_chassis(hosts: Hosts, names: Iterable[str], say: Say) -> None:
+    """Lets compute nodes accept OVN's database on new controllers. They take its low Raft index for stale data.
+
+    Until then they keep their last flows, so this follows `synchronise_ovn`.
+    """
+    control = ("ovn-appctl", "--target=ovn-controller")
+
+    async def reconnect(name: str) -> None:
+        host = await hosts.host(name)
+        if (await host.run(*control, "connection-status")).stdout.strip() != "connected":
+            await host.run("systemctl", "try-restart", hypervisor.METADATA, timeout=TIMEOUT)
+            await host.run(*control, "sb-cluster-state-reset")
+            say(f"{name} connects to OVN again")
+
+    await asyncio.gather(*map(reconnect, names))
 
 
 async def refresh_addresses(hosts: Hosts, design: Design, servers: Iterable[str]) -> None:
