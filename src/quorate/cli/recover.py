@@ -10,11 +10,11 @@ import typer
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
-from quorate.converge import galera_recovery, recovery
+from quorate.converge import recovery
 from quorate.converge.recovery import Decision
 from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
-from quorate.live import State, read
+from quorate.live import State, galera_copies, read
 from quorate.live.copies import moment
 from quorate.progress import Say
 from quorate.services.parts import ServiceDesign, Volume
@@ -105,7 +105,7 @@ class _OfGalera:
 
     site: Site
     service: ServiceDesign
-    shown: galera_recovery.Copies | None = None
+    shown: galera_copies.Copies | None = None
 
     async def choices(self) -> dict[str, list[str]]:
         copies = await self._examine()
@@ -121,12 +121,12 @@ class _OfGalera:
         if self.shown is None or [*copies.consequences(node)] != [*self.shown.consequences(node)]:
             raise Refused("the nodes have changed since the question", todo="Run the same command again.")
         async with self.site.hosts() as hosts:
-            await galera_recovery.begin(hosts, copies, node)
+            await (await hosts.host(node)).run("touch", *copies.declarations())
             await _until_active(hosts, self.site, self.service.name, node, say, lambda _: True)
 
-    async def _examine(self) -> galera_recovery.Copies:
+    async def _examine(self) -> galera_copies.Copies:
         async with self.site.hosts() as hosts:
-            return galera_recovery.examine(self.service, await read(hosts, self.site.design))
+            return galera_copies.examine(self.service, await read(hosts, self.site.design))
 
 
 def consequences(service: str, decision: Decision) -> list[str]:

@@ -29,8 +29,6 @@ devices       whether a block device is safe to use
 volumes       LVM and DRBD metadata of a replicated volume
 replication   the first content of a replicated volume, and changes of DRBD's configuration
 recovery      an operator's choice between two copies of a volume
-galera_recovery
-              the same between the servers of a Galera cluster
 moving        a replica that moves to another host
 to_galera     the database, from a volume into a Galera cluster
 cluster       Corosync, Pacemaker and the CIB

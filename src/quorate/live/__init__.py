@@ -4,6 +4,8 @@ state        the state as data
 reading      reads it from all nodes
 readiness    the conditions that aren't met, and waiting for them
 copies       volumes that wait for an operator's choice between two copies
+galera_copies
+             the copies of a Galera cluster that waits for such a choice
 placement    the resources that don't run as designed
 replicas     the volumes that lack redundancy
 backups      scheduled backups that are missing, old or have failed

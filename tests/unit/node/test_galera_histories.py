@@ -19,8 +19,8 @@ from hypothesis import Phase, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
-from quorate.converge.galera_recovery import Copies
 from quorate.hosts.facts import GaleraState
+from quorate.live.galera_copies import Copies
 from quorate.node import galera_start
 from quorate.node.galera_start import BEGIN, DAMAGED, DIVERGED, JOIN, POSITION, TABLES, TRANSFER
 
@@ -66,8 +66,8 @@ class Node:
         """Lets `galera_start` see this node's files and MariaDB."""
         return mock.patch.multiple(
             galera_start,
-            WITHOUT=f"{self.folder}/without-",
-            CHOSEN=f"{self.folder}/chosen",
+            WITHOUT=f"{self.folder}/quorate-without-",
+            CHOSEN=f"{self.folder}/quorate-galera-chosen",
             STARTED=self.started,
             recovered=lambda: {key: self.tables[key] for key in ("cluster", "change")},
             install=lambda *_: self.store({"cluster": str(uuid.uuid4()), "change": 1, "rows": []}),
@@ -211,8 +211,8 @@ class History(RuleBasedStateMachine):
         if choices := copies.choices():
             keep = choices[-last]
             self.left_out |= {line.split()[0][:-1] for line in copies.consequences(keep) if "are lost" in line}
-            for file in ["chosen"] * (len(choices) > 1) + [f"without-{name}" for name in copies.unknown]:
-                (path := self.nodes[keep].folder / file).touch()
+            for file in copies.declarations():
+                (path := self.nodes[keep].folder / Path(file).name).touch()
                 os.utime(path, (self.tick(),) * 2)
             self.start(set(), settles=True)
             assert self.all(RUNNING), "the choice starts the cluster"
@@ -240,7 +240,7 @@ def erased_is_old(data: str, position=galera_start.position) -> dict:
     ("name", "fault", "symptom"),
     [
         ("position", erased_is_old, "had newer data"),
-        ("is_declared", os.path.exists, "had newer data"),
+        ("is_declared", os.path.exists, "had newer data|the choice starts"),
         ("may_be_newer", lambda *_: False, "overwrites the only copy"),
     ],
 )

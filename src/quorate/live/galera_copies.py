@@ -1,8 +1,7 @@
-"""Starts a Galera cluster that waits for an operator: without a lost node, or with one of several histories.
+"""The choices for a Galera cluster that waits for an operator: without a lost node, or with one of several histories.
 
-`examine` changes nothing. It refuses unless the servers wait, and every node either tells its position, can't read it,
-or is certainly off. `begin` gives the decision to `node/galera_start.py`, for this start only. Data that the choice
-leaves out is set aside when its node joins (`node/galera_aside.py`).
+`examine` refuses unless the servers wait, and every node either tells its position, can't read it, or is certainly off.
+Data that a choice leaves out is set aside when its node joins (`node/galera_aside.py`). Pure.
 """
 
 import uuid
@@ -11,10 +10,9 @@ from dataclasses import dataclass
 
 from quorate.design.model import ServiceDesign
 from quorate.errors import Refused
-from quorate.hosts import Hosts
 from quorate.hosts.facts import GaleraState
-from quorate.live import State
 from quorate.live.copies import moment
+from quorate.live.state import State
 from quorate.node.galera_aside import FOLDER
 from quorate.node.galera_start import CHOSEN, DAMAGED, NEVER_STARTED, WITHOUT
 from quorate.services.galera import DATA
@@ -68,6 +66,10 @@ class Copies:
                 todo=self._todo(),
             )
 
+    def declarations(self) -> list[str]:
+        """The files that tell `node/galera_start.py` of a choice, on the chosen node."""
+        return [CHOSEN] * (len(self.choices()) > 1) + [WITHOUT + name for name in self.unknown]
+
     def _todo(self) -> str:
         return f"Choose {' or '.join(self.choices())}."
 
@@ -83,7 +85,7 @@ class Copies:
 
 
 def examine(service: ServiceDesign, state: State) -> Copies:
-    """The copies between which an operator must choose. Raises Refused if that isn't needed or not safe. Pure."""
+    """The copies between which an operator must choose. Raises Refused if that isn't needed or not safe."""
     servers = {name: server for name in service.servers if (server := state.servers.get(name))}
     if any(server.healthy for server in servers.values()):
         raise _unneeded(service, "the cluster runs")
@@ -135,9 +137,3 @@ def _why_unknown(name: str, service: ServiceDesign, state: State) -> str:
 def _unneeded(service: ServiceDesign, why: str) -> Refused:
     todo = "`quorate status` shows what is missing."
     return Refused(f"there is nothing to decide: {why}", where=service.name, todo=todo)
-
-
-async def begin(hosts: Hosts, copies: Copies, keep: str) -> None:
-    """Lets the cluster begin with the data of `keep`."""
-    chosen = [CHOSEN] if len(copies.choices()) > 1 else []
-    await (await hosts.host(keep)).run("touch", *chosen, *(WITHOUT + name for name in copies.unknown))

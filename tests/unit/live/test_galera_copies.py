@@ -3,12 +3,13 @@
 import dataclasses
 
 import pytest
-from tests.unit.live.test_galera import SYNCED, design, state  # noqa: F401  a fixture
 
-from quorate.converge.galera_recovery import examine
 from quorate.errors import Refused
 from quorate.hosts.facts import GaleraState
+from quorate.live.galera_copies import examine
 from quorate.node.galera_start import DAMAGED
+
+from .test_galera import SYNCED, design, state  # noqa: F401  a fixture
 
 OLD, NEW = "6454509f-0314-11f2-8572-da84559946b5", "1b2e4f00-0000-4000-8000-000000000000"
 OFF = {"reachable": False, "online": False}
