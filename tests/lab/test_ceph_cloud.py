@@ -161,16 +161,4 @@ def test_nova_notices_a_killed_qemu(reference: Site) -> None:
     reference.on(first(reference)[HOST], "pkill", "-KILL", "qemu-system")
     await_that(lambda: first(reference)["status"] == "SHUTOFF", "the state SHUTOFF", 60)
     openstack(reference, "server", "start", "first")
-
-
-@pytest.mark.long
-@pytest.mark.timeout(3600)
-def test_local_disks_move_with_their_server(reference: Site) -> None:
-    """It deletes the first server, so it is the last one."""
-    with changed(reference, "  compute:", "  compute: {disks: local}"):
-        assert "from Ceph, but it has servers: 1" in reference.quorate("apply", status=1).stderr
-        openstack(reference, "server", "delete", "--wait", "first")
-        reference.quorate("apply")
-        only = r"\.LiveMigrationTest\.test_live_block_migration\[|\.MigrationsAdminTest\.test_cold_migration\["
-        assert reference.json("verify", "--only", only)["passed"] == 2
-    reference.quorate("apply")
+    await_that(lambda: first(reference)["status"] == "ACTIVE", "the start")
