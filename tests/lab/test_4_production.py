@@ -1,6 +1,6 @@
 """Drills on a cluster without a lab, as on real hosts: which faults are possible, and how they heal by themselves.
 
-The operator has the cluster file, its secrets and SSH access, but no lab.
+The operator has the cluster file, its secrets, its CA and SSH access, but no lab.
 """
 
 import contextlib
@@ -26,7 +26,8 @@ def remote(site: Site, tmp_path: Path) -> Site:
     """The same site without its lab."""
     other = Site(tmp_path / "site.yaml")
     shutil.copy(site.file, other.file)
-    shutil.copytree(site.state / "secrets", other.state / "secrets")
+    for folder in ("secrets", "tls-internal"):
+        shutil.copytree(site.state / folder, other.state / folder)
     shutil.copy(site.state / "ssh_config", other.state)
     site.await_ready()
     return other
