@@ -94,7 +94,7 @@ class _OfVolume:
     async def keep(self, node: str, say: Say) -> None:
         design, mounted = self.site.design, filesystem_id(self.volume.name)
         async with self.site.hosts() as hosts:
-            decision = await recovery.examine(hosts, design, self.volume, node)  # it may have changed meanwhile
+            decision = await recovery.examine(hosts, design, self.volume, node)  # again, after the question
             await recovery.keep(hosts, design, decision, say)
             await _until_active(hosts, self.site, self.service, node, say, lambda state: node in state.started(mounted))
 

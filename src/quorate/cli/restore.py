@@ -183,7 +183,7 @@ class _Restoring:
                 typer.confirm(f"Replace these {'tables' if tables else 'databases'}?", abort=True)
             asyncio.run(self._copy_changes())
             restored = restore_cloud.restored_tables(found, selected)
-            prospect = asyncio.run(self._foresee(node, found, selected))  # servers may have changed meanwhile
+            prospect = asyncio.run(self._foresee(node, found, selected))  # again, after the question
             kept = asyncio.run(self._exchange(node, selected, prospect, credentials.TABLE in restored))
         finally:
             asyncio.run(self._clear(node))
