@@ -312,8 +312,10 @@ listen database
     bind {database.vip.ip}:{database.port} transparent
     maxconn {front.SECTION_CONNECTIONS}
     balance first
-    # The writer, until it fails or leaves. HAProxy couldn't change it in a table without room for a second entry.
-    stick-table type integer size 10 peers database
+    # Without a filter, HAProxy 3.0.11 never answers a client that was connecting to a server when it was marked down.
+    filter trace quiet
+    # One entry: the writer, until it fails or leaves. Each client takes the room of another one while it connects.
+    stick-table type integer size {2 * front.SECTION_CONNECTIONS} peers database
 {stays}    stick store-request int(1)
     # A connection that fails goes to another server, which is the writer from then on.
     retries 3

@@ -61,6 +61,12 @@ class Server:
             status = 503 if not self.healthy or self.checks in self.failing_checks else 404 if self.leaving else 200
             connection.sendall(f"HTTP/1.0 {status} State\r\n\r\n".encode())
 
+    def ignore_connections(self) -> None:
+        """Like a host without power: the kernel drops each SYN while the queue of a socket is full."""
+        place = self._sockets[0].getsockname()
+        self._sockets[0].shutdown(socket.SHUT_RDWR)
+        self._sockets += [socket.create_server(place, backlog=0), socket.create_connection(place)]
+
     def close(self) -> None:
         for each in self._sockets:
             with contextlib.suppress(OSError):
@@ -169,6 +175,36 @@ def test_a_writer_that_leaves_keeps_its_connections_and_gets_no_more(
         servers["ctl1"].leaving = False
         await_that(lambda: router.status("ctl1") == "UP")
         assert {router.writer() for _ in range(10)} == {"ctl2"}
+
+
+@pytest.mark.needs("haproxy")
+def test_many_clients_that_connect_at_once_don_t_change_the_writer(
+    cluster: Cluster, servers: dict[str, Server], tmp_path: Path
+) -> None:
+    with contextlib.closing(Router(tmp_path, "ctl3", cluster)) as router, contextlib.ExitStack() as stack:
+        servers["ctl1"].healthy = False
+        await_that(lambda: router.writer() == "ctl2")
+        servers["ctl1"].healthy = True
+        await_that(lambda: router.status("ctl1") == "UP")
+        servers["ctl2"].ignore_connections()
+        clients = [stack.enter_context(socket.create_connection((router.address, 3306), 10)) for _ in range(50)]
+        await_that(lambda: router.ask("show sess").count(" srv=ctl2") == len(clients), 5)
+        assert " server_key=ctl2" in router.ask("show table database")
+
+
+@pytest.mark.needs("haproxy")
+def test_a_client_that_connects_to_a_dead_writer_doesn_t_hang(
+    cluster: Cluster, servers: dict[str, Server], tmp_path: Path
+) -> None:
+    """Only HAProxy 3.0 has this fault. tests/lab/test_containers.py looks for it with that version."""
+    with contextlib.closing(Router(tmp_path, "ctl3", cluster)) as router:
+        await_that(lambda: router.writer() == "ctl1")
+        servers["ctl1"].ignore_connections()
+        with socket.create_connection((router.address, 3306), 15) as client:
+            await_that(lambda: " srv=ctl1" in router.ask("show sess"))
+            servers["ctl1"].healthy = False
+            assert client.recv(64) in (b"", b"ctl2")
+        await_that(lambda: " fe=database" not in router.ask("show sess"))
 
 
 @pytest.mark.needs("haproxy")
