@@ -6,13 +6,17 @@ from pathlib import Path
 
 import pytest
 
+from quorate.drill.faults import overlap
 from quorate.lab import Lab
 from quorate.lab.container import HIERARCHIES
+from quorate.services import front
+from quorate.services.galera import START
 
 from .conftest import EXAMPLES, Site, await_that, lab
 from .test_5_galera import assert_deleted_data_comes_back
 
 NODES = ("ctl1", "ctl2", "ctl3")
+WORST = ("power-loss", "--on", "all", "--during", "schema-change", "--one-out")
 FORBIDDEN = {"CAP_SYS_MODULE": 16, "CAP_SYS_RAWIO": 17, "CAP_SYS_TIME": 25}
 
 
@@ -62,6 +66,34 @@ def test_a_stale_node_doesn_t_begin_after_a_power_cut_in_a_schema_change(galera:
     galera.on("ctl1", "crm_standby", "--node", "ctl3", "--update", "off")
     assert galera.await_ready(but="A failed action")["set_aside"] == []
     assert [galera.sql(node, "SELECT COUNT(*) FROM d.t") for node in NODES] == ["2000"] * 3
+
+
+def test_a_drill_cuts_the_power_of_all_in_a_schema_change_with_a_node_out(galera: Site) -> None:
+    galera.on("ctl1", "crm_resource", "--cleanup")
+    galera.await_ready()
+    report = galera.json("drill", *WORST)
+    assert (report["fault"], report["lost"]) == ("power-loss+schema-change+one-out", 0)
+    assert "quorate_drill" not in galera.sql("ctl1", "SHOW DATABASES")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("work", overlap.WORK)
+def test_the_writer_loses_its_power_during_work(galera: Site, work: str) -> None:
+    assert galera.json("drill", "power-loss", "--on", "active:database", "--during", work)["lost"] == 0
+    for node in NODES:  # HAProxy has ended the sessions of the clients that were connecting to the writer
+        sessions = ("sh", "-c", 'echo show sess | socat - "$0"', front.SOCKET)
+        await_that(lambda node=node, words=sessions: " fe=database " not in galera.on(node, *words), "no session", 30)
+
+
+@pytest.mark.long
+def test_a_drill_finds_a_server_that_takes_an_erased_position_for_an_old_one(galera: Site) -> None:
+    right, wrong = 'return recovered() | {"interrupted": True}', 'return {"cluster": "", "change": NEVER_STARTED}'
+    for node in NODES:
+        galera.on(node, "sed", "--in-place", f"s/{right}/{wrong}/", START)
+    try:
+        assert galera.json("drill", *WORST, status=1)["lost"] > 0
+    finally:
+        galera.quorate("apply")
 
 
 def continue_without_the_newest_node(site: Site, database: str) -> None:

@@ -10,12 +10,12 @@ import typer
 from rich.console import Console
 
 from quorate.cli import drill_options, drill_sequences, drill_table
-from quorate.cli.drill_options import DEFAULTS, Options
+from quorate.cli.drill_options import ANY_WORK, DEFAULTS, Options
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
 from quorate.cluster.findings import suggestion
 from quorate.drill import report
-from quorate.drill.faults import FAULTS
+from quorate.drill.faults import FAULTS, overlap
 from quorate.drill.faults.targets import ALL
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.run import runner
@@ -47,7 +47,24 @@ def drill(
     ] = "",
     file: ClusterFile = DEFAULT_FILE,
     output: Output = Format.TEXT,
-    count: Annotated[int, typer.Option("--count", min=1, help="Repeat the drill this many times.")] = 1,
+    count: Annotated[
+        int | None,
+        typer.Option(
+            "--count", min=1, help="Repeat the drill this many times. With --random: stop after this many drills."
+        ),
+    ] = None,
+    during: Annotated[
+        str,
+        typer.Option(
+            "--during",
+            metavar="WORK",
+            help=f"In a lab: inject the fault during {', '.join(overlap.WORK)}; with --random also `{ANY_WORK}`.",
+            show_default=False,
+        ),
+    ] = "",
+    one_out: Annotated[
+        bool, typer.Option("--one-out", help="In a lab: put a node of the database in standby before the fault.")
+    ] = False,
     probe: Annotated[str, typer.Option("--probe", help="The services to probe: SERVICE,...", show_default="all")] = "",
     rate: Annotated[
         str, typer.Option("--rate", help="Operations per second: SERVICE=RATE,... or one RATE for all.")
@@ -122,12 +139,15 @@ def drill(
         raise InputError(
             f"there is no fault `{fault}`", todo=suggestion(fault, FAULTS) or "`quorate drill --list` prints the faults"
         )
-    options = Options(
-        drill_options.names(probe), rate, thorough=not quick, patience=patience, guarded=guarded, servers=servers
-    )
+    if (during or one_out) and (everything or past):
+        raise InputError("`--during` and `--one-out` need a FAULT and its target, or `--random`")
+    if during and not (chance and during == ANY_WORK):
+        overlap.check_work(during)
+    options = Options(drill_options.names(probe), rate, not quick, patience, guarded, servers, during, one_out)
+    chosen = options.fault(fault) if fault else None
     site = Site.open(file)
-    if fault:
-        FAULTS[fault].check_place(site.lab.exists())
+    if chosen:
+        chosen.check_place(site.lab.exists())
     if not site.lab.exists() and on_production != site.cluster.name:
         raise Refused(
             f"{site.cluster.name} has no lab, so the drill would run on the real cluster",
@@ -139,17 +159,19 @@ def drill(
         kept = drill_sequences.repeat_saved(site, past, options, output, shrink=shrink)
         raise typer.Exit(0 if kept else 1)
     if chance:
-        held = drill_sequences.run_random(site, options, output, seconds=seconds, seed=seed, keep_going=keep_going)
+        held = drill_sequences.run_random(
+            site, options, output, seconds=seconds, seed=seed, keep_going=keep_going, count=count
+        )
         kept = campaign.none_failed(held)
     elif everything:
         held = run_all(site, fault=fault, options=options, output=output)
         kept = campaign.all_kept(held)
     else:
-        verdicts = run_drills(site, fault, on, count=count, options=options, output=output)
+        verdicts = run_drills(site, fault, on, count=count or 1, options=options, output=output)
         kept = all(verdict.kept for verdict in verdicts)
     if output is Format.JSON and not chance:
         reports = [as_data(each) for each in held] if everything else [report.as_json(each) for each in verdicts]
-        print(json.dumps(reports if count > 1 or everything else reports[0], indent=2))
+        print(json.dumps(reports if (count or 1) > 1 or everything else reports[0], indent=2))
     raise typer.Exit(0 if kept else 1)
 
 
@@ -182,7 +204,7 @@ def run_drills(
 
     async def all_of_them() -> list[Verdict]:
         verdicts: list[Verdict] = []
-        async with drill_options.ordered(site, options, FAULTS[fault], on) as ordered:
+        async with drill_options.ordered(site, options, options.fault(fault), on) as ordered:
             async for verdict in runner.repeat(ordered, count, Silent() if quiet else progress()):
                 report.show(verdict, console)
                 verdicts.append(verdict)

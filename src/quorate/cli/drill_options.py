@@ -10,12 +10,14 @@ from quorate.cli import drill_tools, first_server
 from quorate.cli.site import Site
 from quorate.drill.audit import fencing_history
 from quorate.drill.audit.fencing import BmcLog, PowerRequest
-from quorate.drill.faults import POWER_LOSS, Fault
+from quorate.drill.faults import FAULTS, POWER_LOSS, Fault, overlap
 from quorate.drill.report import rendering
 from quorate.drill.spec import REPAIR_LIMIT, Drill, with_probe
 from quorate.errors import InputError
 from quorate.hosts import Hosts
 from quorate.lab import Lab
+
+ANY_WORK = "any"
 
 
 @dataclass(frozen=True)
@@ -29,6 +31,13 @@ class Options:
     patience: float = REPAIR_LIMIT
     guarded: bool = False
     servers: int = 0
+    during: str = ""
+    """The work that each fault interrupts, or `ANY_WORK`."""
+    one_out: bool = False
+
+    def fault(self, name: str) -> Fault:
+        """A fault with these overlaps. Raises InputError."""
+        return overlap.overlapping(FAULTS[name], self.during, one_out=self.one_out)
 
 
 DEFAULTS = Options()
@@ -66,6 +75,7 @@ def _order(site: Site, hosts: Hosts, bmcs: BmcLog, fault: Fault, on: str, option
         guarded=options.guarded,
         server=server,
         servers=options.servers,
+        file=site.path,
     )
 
 

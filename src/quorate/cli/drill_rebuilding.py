@@ -12,9 +12,8 @@ from collections.abc import Mapping
 
 from quorate.cli.site import Site
 from quorate.converge.databases import CLIENT
-from quorate.errors import QuorateError
+from quorate.drill.tools import own_commands
 from quorate.hosts import Host, Hosts
-from quorate.hosts.errors import last_lines
 from quorate.live import active_on
 from quorate.progress import Silent
 from quorate.services import database, image
@@ -86,19 +85,4 @@ class LabRebuilding:
         return await self._hosts.host(await active_on(self._hosts, self._site.design, database.NAME))
 
     async def _quorate(self, *words: str) -> None:
-        """Runs a command of Quorate. Raises QuorateError with its message."""
-        command = (sys.executable, "-m", "quorate", *words, "--file", str(self._site.path))
-        pipe, both = asyncio.subprocess.PIPE, asyncio.subprocess.STDOUT
-        process = await asyncio.create_subprocess_exec(
-            *command, stdin=asyncio.subprocess.DEVNULL, stdout=pipe, stderr=both
-        )
-        try:
-            output, _ = await process.communicate()
-        except asyncio.CancelledError:  # a terminal sends Ctrl-C to the process, too
-            if process.returncode is None:
-                process.terminate()  # not SIGINT: in a background job that is blocked
-                await process.communicate()
-            raise
-        if process.returncode:
-            reason = last_lines(output.decode(errors="replace"))
-            raise QuorateError(f"`quorate {shlex.join(words)}` failed: {reason}")
+        await own_commands.run(self._site.path, *words)

@@ -2,21 +2,22 @@
 
 import asyncio
 import dataclasses
+import itertools
 import json
 import secrets
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 
 from rich.console import Console
 
 from quorate.cli import converge, drill_options, drill_table
-from quorate.cli.drill_options import Options
+from quorate.cli.drill_options import ANY_WORK, Options
 from quorate.cli.progress import progress
 from quorate.cli.site import Format, Site
 from quorate.cluster import units, writing
 from quorate.drill import report
-from quorate.drill.faults import FAULTS
+from quorate.drill.faults import FAULTS, overlap
 from quorate.drill.run.saved import DrillStep
 from quorate.drill.sequences import campaign, random_faults, replay, series, shrinking
 from quorate.drill.sequences.campaign import Attempt
@@ -90,27 +91,44 @@ class _SeriesRunner:
 
 
 def run_random(
-    site: Site, options: Options, output: Format, *, seconds: float, seed: int | None, keep_going: bool
+    site: Site,
+    options: Options,
+    output: Format,
+    *,
+    seconds: float,
+    seed: int | None,
+    keep_going: bool,
+    count: int | None = None,
 ) -> Sequence[Attempt]:
-    """Runs random drills and starts no new one after `seconds`. Raises QuorateError."""
+    """Runs random drills and starts no new one after `seconds`, or after `count`. Raises QuorateError."""
     chosen = secrets.randbelow(SEEDS) if seed is None else seed
     series_runner = _SeriesRunner(site, options, quiet=output is Format.JSON)
     started = time.monotonic()
 
     def begin(drill: Drill) -> tuple[Series, Iterable[DrillStep]]:
         among = random_faults.choices(campaign.programme(FAULTS.values(), drill), drill)
-        if not among:
+        steps = _draw(among, drill, options, chosen)
+        if (first := next(steps, None)) is None:
             raise Refused(
                 "this site supports no random fault", todo="`quorate drill --list` shows where each is allowed"
             )
-        series_runner.console.print(
-            f"Seed {chosen}: {len({step.fault for step in among})} faults on {len(among)} targets", highlight=False
-        )
-        return series.create(drill, f"random-{chosen}", seed=chosen), random_faults.draw(among, chosen)
+        faults = f"{len({step.fault for step in among})} faults on {len(among)} targets"
+        only = options.during or options.one_out
+        series_runner.console.print(f"Seed {chosen}: {'overlapping faults' if only else faults}", highlight=False)
+        current = series.create(drill, f"random-{chosen}", seed=chosen)
+        return current, itertools.islice(itertools.chain([first], steps), count)
 
     current = series_runner.run(begin, over=lambda: time.monotonic() - started >= seconds, keep_going=keep_going)
     _conclude(site, current, series_runner.console, output, time.monotonic() - started)
     return current.attempts
+
+
+def _draw(among: Sequence[DrillStep], drill: Drill, options: Options, seed: int) -> Iterator[DrillStep]:
+    work = overlap.WORK if options.during in ("", ANY_WORK) else (options.during,)
+    overlaps = random_faults.draw_overlaps(among, drill, seed, work, one_out=options.one_out)
+    if options.during or options.one_out:
+        return overlaps
+    return random_faults.mixed(random_faults.draw(among, seed), overlaps, seed)
 
 
 def repeat_saved(site: Site, past: SavedSeries, options: Options, output: Format, *, shrink: bool) -> bool:

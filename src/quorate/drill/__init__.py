@@ -3,6 +3,7 @@
 spec         the definition of a drill: fault, target, site, options
 faults       how each fault is injected and healed, and its targets
 tools        commands on the nodes that faults need
+work         work on the database that a fault interrupts
 clients      the load, and the outage that clients see
 probes       one probe for each kind of service
 server       the first server of a cloud, whose users a drill measures

@@ -54,6 +54,8 @@ class Drill:
     """The first server, if the cloud has one."""
     servers: int = 0
     """The number of new servers to request during the fault (`drill.server.batch`)."""
+    file: Path = Path()
+    """The cluster file, for the commands that a fault interrupts."""
 
     def probed(self) -> tuple[str, ...]:
         """The services to probe, in start order.

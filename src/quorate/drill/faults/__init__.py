@@ -21,6 +21,7 @@ planned             maintenance: standby, restarts, upgrades
 keys                wrong certificates and keys
 accident            tables are deleted by mistake
 disaster            all nodes are lost with their disks
+overlap             any of these during work on the database, or with one node out
 transient           common steps: temporary programs on the nodes, and healing
 
 For a new fault, add a `Fault` to its module's `FAULTS`, and a row to the table in `docs/drills.md`.
@@ -40,6 +41,7 @@ from quorate.drill.faults import (
     netem,
     network,
     node,
+    overlap,
     planned,
     power,
     processes,
@@ -67,6 +69,7 @@ __all__ = [
     "Power",
     "Processes",
     "Tools",
+    "named",
 ]
 
 FAMILIES: Mapping[str, tuple[Fault, ...]] = {
@@ -85,3 +88,13 @@ FAMILIES: Mapping[str, tuple[Fault, ...]] = {
 }
 FAULTS: Mapping[str, Fault] = {fault.name: fault for family in FAMILIES.values() for fault in family}
 """By name."""
+
+
+def named(name: str) -> Fault | None:
+    """The fault with this name, which may be that of an overlap; None if there is none."""
+    plain, *more = name.split(overlap.SEPARATOR)
+    if plain not in FAULTS:
+        return None
+    work = next((each for each in more if each in overlap.WORK), "")
+    found = overlap.overlapping(FAULTS[plain], work, one_out=overlap.ONE_OUT in more)
+    return found if found.name == name else None

@@ -345,6 +345,15 @@ class Fault:
     """It is allowed on a real cluster: every effect ends by itself or by a timer on the node."""
     default_targets: tuple[str, ...] = ("one",)
     """The targets for `--all`; `*` stands for each probed service."""
+    during: str = ""
+    """The work that it interrupts (`overlap.WORK`)."""
+    one_out: bool = False
+    """A node of the database is in standby before it."""
+
+    @property
+    def overlaps(self) -> bool:
+        """Whether it overlaps with work, or with a standby."""
+        return bool(self.during) or self.one_out
 
     def check_aim(self, aim: Aim) -> None:
         """Checks the type of the target. Raises InputError."""

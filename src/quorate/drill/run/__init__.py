@@ -12,4 +12,5 @@ saved         `drill.json` and the cluster file, with which a drill can be repea
 compute_nodes faults that take down compute nodes
 programs      programs that systemd restarts without Pacemaker
 new_servers   servers that are requested during the fault
+overlap       work that the fault interrupts, and a node that is out before it
 """

@@ -16,7 +16,7 @@ from quorate.drill.faults import Fencing
 from quorate.drill.prediction.expectation import majority_remains
 from quorate.drill.prediction.forecast import Fate, Snapshot
 from quorate.drill.prediction.recovery import may_be_unnoticed
-from quorate.drill.run import compute_nodes, detection, guard, new_servers, programs
+from quorate.drill.run import compute_nodes, detection, guard, new_servers, overlap, programs
 from quorate.drill.run.lasting import observe
 from quorate.drill.run.preparation import PreparedDrill
 from quorate.errors import QuorateError
@@ -92,6 +92,7 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
         new_servers.prepared(drill, prepared.folder, progress) as servers,
         _load(prepared, progress) as load,
         _guardrails(prepared),
+        overlap.prepared(drill, target, prepared.state, prepared.folder, progress) as work,
     ):
         if drill.tools.commands:
             drill.tools.commands.pending_timers.clear()  # of an earlier drill; the cluster has been ready since
@@ -100,10 +101,12 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
                 with progress.phase(f"Preparing {fault.name}"):
                     await fault.prepare(drill.tools, target)
             await servers.begin()
+            await work.begin()
             with progress.phase(fault.description.format(target=target, service=target.service)):
                 injected = time.time()
                 await fault.inject(drill.tools, target)
                 powerless = dict.fromkeys(_powerless(prepared), time.time())
+            await work.bring_back(lost)
             snapshot: Snapshot | None = None
             healed: float | None = None
             drill_heals = bool(fault.lasts) or not majority or bool(forecast and fault.targets_parts)
@@ -119,13 +122,17 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
                 healed = time.time()
                 with progress.phase(f"Healing {fault.name} on {target}"):
                     await fault.heal(drill.tools, target)
+            elif fault.overlaps:  # the work itself may hide the fault: `apply` restarts a killed server
+                await until(lambda: _reacted(prepared, injected), REACTION_LIMIT, every=1)
+            problems.extend(await work.resume())
             with progress.phase("Service restored for clients") as say:
                 unreliable = await load.steady(healed or injected, limit)
                 problems.extend(unreliable)
                 for line in unreliable:
                     say(line)
             with progress.phase("Cluster ready again") as say:
-                if healed is None and not await until(lambda: _reacted(prepared, injected), REACTION_LIMIT, every=1):
+                is_due = healed is None and not fault.overlaps
+                if is_due and not await until(lambda: _reacted(prepared, injected), REACTION_LIMIT, every=1):
                     problems.append(f"the cluster did not detect the fault within {REACTION_LIMIT:g} s")
                 if healed is None and fault.failed_operation and not target.resources:
                     restarts = await programs.restarts(drill, target, injected)
@@ -140,6 +147,8 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
                     say(f"{problems[-1]}; healing {fault.name}")
                     await fault.heal(drill.tools, target)
                     await settle(drill.hosts, drill.design, say, limit)
+            if settled.ready:
+                problems.extend(await work.verify())
         finally:
             await fault.heal(drill.tools, target)
         injection = Injection(

@@ -20,7 +20,7 @@ from quorate.drill.prediction.forecast import Forecast, parts_of, predict
 from quorate.drill.prediction.recovery import RecoveryPlan
 from quorate.drill.probes.address import Address
 from quorate.drill.probes.by_service import PROBES
-from quorate.drill.run import compute_nodes, detection, guard, saved
+from quorate.drill.run import compute_nodes, detection, guard, overlap, saved
 from quorate.drill.spec import Drill, active_host, new_folder
 from quorate.errors import HostError, InputError, Refused
 from quorate.live.state import State
@@ -77,6 +77,8 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
     started = time.time()
     aim, names = parse_target(drill), drill.probed()
     drill.fault.check_aim(aim)
+    if why := overlap.obstacle(drill.fault, drill.design):
+        raise Refused(f"{drill.fault.name} is not possible: {why}")
     parts = parts_of(drill.on, machine_graph(drill.design, drill.cluster)) if drill.fault.targets_parts else ()
     with progress.phase("Checking that the cluster is ready") as say:
         state = await _require_ready(drill, say)

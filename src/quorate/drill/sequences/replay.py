@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.cluster.model import Cluster
-from quorate.drill.faults import FAULTS
+from quorate.drill.faults import named
 from quorate.drill.report import reading
 from quorate.drill.report.model import Report
 from quorate.drill.run import saved
@@ -66,7 +66,7 @@ def read(folder: Path) -> SavedSeries:
     if not drills:
         raise InputError("no drill of this series ran, so there is nothing to repeat", where=str(folder))
     for each in drills:
-        if each.fault not in FAULTS:
+        if named(each.fault) is None:
             raise InputError(f"this version of Quorate has no fault `{each.fault}`", where=str(folder))
     reports = tuple(reading.read(each / reading.NAME) for each in folders)
     return SavedSeries(folder, saved.read_cluster(folder), seed, drills, reports)

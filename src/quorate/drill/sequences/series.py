@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from quorate import __version__, live
-from quorate.drill.faults import FAULTS
+from quorate.drill.faults import named
 from quorate.drill.judgement import replicas
 from quorate.drill.report.model import Result
 from quorate.drill.run import saved
@@ -139,7 +139,9 @@ async def run(
     for number, step in enumerate(steps):
         if over():
             break
-        last = dataclasses.replace(drill, fault=FAULTS[step.fault], on=step.on)
+        fault = named(step.fault)
+        assert fault, "steps are drawn from the faults, or checked when they are read"
+        last = dataclasses.replace(drill, fault=fault, on=step.on)
         if unready := await _made_ready(last, step.serving, f"{number + 1}: {step}", progress):
             yield _add(series, unready)
             return
