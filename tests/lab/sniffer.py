@@ -14,8 +14,9 @@ import struct
 import sys
 
 SOL_PACKET, PACKET_RX_RING, PACKET_STATISTICS, PACKET_VERSION, TPACKET_V3 = 263, 5, 6, 10, 2
-BLOCK, BLOCKS, RETIRE = 1 << 20, 32, 200
-"""Bytes of a block, their number, and the milliseconds after which a block is handed over that isn't full."""
+BLOCK, BLOCKS, RETIRE = 1 << 18, 192, 500
+"""Bytes of a block, their number, and the milliseconds after which a block is handed over that isn't full.
+A busy node may leave this program without a processor for many seconds."""
 STATUS, OF_KERNEL, OF_PROGRAM = 8, 0, 1
 """Where a block has its status, and the values of it."""
 ADDRESS, HEADER = 48, 68

@@ -55,7 +55,12 @@ def test_power_loss_of_the_active_node(openstack: Site) -> None:
 def test_a_service_that_fails_on_a_node_comes_back_by_itself(openstack: Site, fault: str, service: str) -> None:
     report = _drill(openstack, fault, "--on", f"active:{service}")
     assert not report["audit"]["fenced"]
-    assert report["audit"]["failures"], "the cluster noticed it"
+    if service == "database":  # systemd restarts it, usually before the next monitor
+        database = report["services"][service]
+        assert database["clients"]["outage"]["gap"]["seconds"] > 0.3, "clients noticed it"
+        assert database["after"] == database["before"]
+    else:
+        assert report["audit"]["failures"], "the cluster noticed it"
     if service in STATELESS:
         assert report["services"][service]["clients"]["outage"]["gap"]["seconds"] < 15
 
