@@ -312,8 +312,10 @@ listen database
     bind {database.vip.ip}:{database.port} transparent
     maxconn {front.SECTION_CONNECTIONS}
     balance first
-    # Without a filter, HAProxy 3.0.11 never answers a client that was connecting to a server when it was marked down.
+    # HAProxy 3.0.11 never ends a session that was connecting to a server when that was marked down. With a filter it
+    # does, unless the client has left already.
     filter trace quiet
+    option abortonclose
     # One entry: the writer, until it fails or leaves. Each client takes the room of another one while it connects.
     stick-table type integer size {2 * front.SECTION_CONNECTIONS} peers database
 {stays}    stick store-request int(1)

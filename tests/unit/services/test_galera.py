@@ -201,6 +201,8 @@ def test_a_client_that_connects_to_a_dead_writer_doesn_t_hang(
         await_that(lambda: router.writer() == "ctl1")
         servers["ctl1"].ignore_connections()
         with socket.create_connection((router.address, 3306), 15) as client:
+            for _ in range(20):  # these leave at once
+                socket.create_connection((router.address, 3306)).close()
             await_that(lambda: " srv=ctl1" in router.ask("show sess"))
             servers["ctl1"].healthy = False
             assert client.recv(64) in (b"", b"ctl2")
