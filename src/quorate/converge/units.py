@@ -89,9 +89,11 @@ class StartUnits:
         running = [unit for unit in due if managed.unread_files(unit, self.files[unit], state)]
         if running:
             # A socket can't be bound again while the service that received it still runs.
-            services = [unit.removesuffix(".socket") + ".service" for unit in running if unit.endswith(".socket")]
-            if services:
+            if sockets := [unit for unit in running if unit.endswith(".socket")]:
+                shown = await host.run("systemctl", "show", "--property=Triggers", "--value", "--", *sockets)
+                services = list(dict.fromkeys(shown.stdout.split()))
                 await host.run("systemctl", "stop", "--", *services, timeout=START_TIMEOUT)
+                due += [unit for unit in services if unit in self.files and unit not in due]
             await host.run("systemctl", "restart", "--", *running, timeout=START_TIMEOUT)
         if others := [unit for unit in due if unit not in running]:
             await host.run("systemctl", "start", "--", *others, timeout=START_TIMEOUT)
