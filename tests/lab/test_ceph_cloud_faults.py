@@ -87,6 +87,18 @@ def test_apply_stops_with_the_error_of_a_service_that_can_t_start(reference: Sit
     assert "trying once more" in reference.quorate("apply").stderr
 
 
+def test_status_names_a_compute_node_without_a_connection_to_ovn(reference: Site) -> None:
+    remote = reference.on("cmp1", "ovs-vsctl", "get", "open", ".", "external-ids:ovn-remote").strip()
+    change = ("ovs-vsctl", "set", "open", ".")
+    reference.on("cmp1", *change, "external-ids:ovn-remote=unix:/run/nothing")
+    try:
+        (missing,) = reference.json("status", status=1)["missing"]
+    finally:
+        reference.on("cmp1", *change, f"external-ids:ovn-remote={remote}")
+    assert missing.startswith("cmp1 isn't connected to OVN's database")
+    reference.await_ready()
+
+
 def test_a_console_of_a_dead_compute_node_is_refused(reference: Site) -> None:
     """Nova itself would wait a minute for the node, and a few such requests would occupy the whole API."""
     host = first(reference)[HOST]

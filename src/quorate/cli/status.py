@@ -16,7 +16,7 @@ from quorate.converge import aside, compute_nodes, volume_stores
 from quorate.converge.aside import Aside
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
-from quorate.live import NodeState, Replica, State, unmet
+from quorate.live import NodeState, Replica, State, ovn, unmet
 from quorate.live.settling import read_twice
 from quorate.services.parts import Clone
 
@@ -39,18 +39,17 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
             state = await read_twice(hosts, site.design)
             reachable = tuple(node.name for node in state.nodes.values() if node.reachable)
             unused = await aside.look(hosts, site.design, reachable)
-            return (
-                state,
-                unused,
-                *await asyncio.gather(
-                    compute_nodes.look(hosts, site.design),
-                    volume_stores.failures(hosts, site.cluster),
-                    restore_cloud.unsolved(site, hosts),
-                ),
+            of_compute_nodes, of_stores, of_restore = await asyncio.gather(
+                compute_nodes.look(hosts, site.design),
+                volume_stores.failures(hosts, site.cluster),
+                restore_cloud.unsolved(site, hosts),
             )
+            up = [name for name, word in of_compute_nodes.items() if word == compute_nodes.UP]
+            of_ovn = await ovn.faults(hosts, site.design, (*reachable, *up))
+            return state, unused, of_compute_nodes, [*of_stores, *of_ovn], of_restore
 
-    state, unused, of_compute_nodes, of_stores, of_restore = asyncio.run(look())
-    missing, warnings = unmet(site.design, state) + of_stores, backup_warnings.of_running(site, state) + of_restore
+    state, unused, of_compute_nodes, of_services, of_restore = asyncio.run(look())
+    missing, warnings = unmet(site.design, state) + of_services, backup_warnings.of_running(site, state) + of_restore
     warnings += [
         f"{each.host} had data that the database may lack. It is set aside in {each.name}. `quorate clean` deletes it."
         for each in unused

@@ -56,6 +56,11 @@ class Database:
         return f"/var/lib/ovn/ovn{self.short}_db.db"
 
     @property
+    def control(self) -> str:
+        """The socket for `ovs-appctl`."""
+        return f"/run/ovn/ovn{self.short}_db.ctl"
+
+    @property
     def started(self) -> str:
         """Exists on every host whose server has started."""
         return f"{self.file}.started"
@@ -155,10 +160,10 @@ def _server(database: Database, host: str, network: NetworkService, cluster: Clu
 {UNIT}
 ExecStartPre={CREATE} create {database.file} {schema} {database.name} {own} {others}
 ExecStart=
-ExecStart=/usr/sbin/ovsdb-server --unixctl={run}.ctl --remote=punix:{run}.sock \\
+ExecStart=/usr/sbin/ovsdb-server --unixctl={database.control} --remote=punix:{run}.sock \\
     --remote=pssl:{database.port}:{address} {TLS} {LOG} {database.file}
 # Waits only for a new member, until it has joined.
-ExecStartPost={CREATE} join {database.file} {database.name} {run}.ctl
+ExecStartPost={CREATE} join {database.file} {database.name} {database.control}
 ExecStop=
 """
 

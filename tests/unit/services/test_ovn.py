@@ -13,6 +13,7 @@ from tests.waiting import await_that
 
 from quorate.cluster.loading import load
 from quorate.credentials.authority import Authority, certificates_of
+from quorate.live.ovn import of_server
 from quorate.node import ovn_database
 from quorate.services import ovn
 from quorate.services.parts import Reach
@@ -106,6 +107,24 @@ def test_the_database_survives_the_loss_of_a_server_and_of_its_disk(servers: dic
     assert sorted(nbctl(tls, "--bare", "--columns=name", "find", "Logical_Switch").stdout.split()) == ["one", "two"]
     members = re.findall(r"^    \w+ \(\w+ at (\S+)\)", servers[leader].status(), re.MULTILINE)
     assert sorted(members) == [f"ssl:{address}:{DATABASE.raft_port}" for address in ADDRESSES.values()]
+
+
+@pytest.mark.needs("ovn-northd")
+def test_two_servers_without_data_don_t_outvote_the_third(servers: dict[str, Server], tmp_path: Path) -> None:
+    def reasons() -> list[str]:
+        return [of_server("it", name, server.status()).partition(",")[0] for name, server in servers.items()]
+
+    (servers["ctl3"].data / "ovnnb_db.db.begins").touch()
+    for step in (Server.start, Server.join):
+        for server in servers.values():
+            step(server)
+    await_that(lambda: reasons() == [""] * 3)
+    for server in (servers["ctl2"], servers["ctl3"]):
+        server.kill()
+        (server.data / "ovnnb_db.db").unlink()
+    for name in ("ctl2", "ctl3"):
+        servers[name].start()
+    await_that(lambda: reasons() == ["it on ctl1 has no leader", "it on ctl2 has no data", "it on ctl3 has no data"])
 
 
 def test_only_the_southbound_database_is_open_to_hypervisors() -> None:
