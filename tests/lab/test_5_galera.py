@@ -12,6 +12,7 @@ from .test_5_backup import await_copy, permit
 from .writing import create_table, rows, writing
 
 NODES = ("ctl1", "ctl2", "ctl3")
+CONTAINERS = ("--nodes", "containers")
 
 
 @pytest.mark.long
@@ -40,7 +41,7 @@ def test_another_host_continues_the_schedule_and_any_second_comes_back(
     schedule = f", backup: {{to: 'ssh://root@{vault}/srv/backup', every: 15min, keep: 1d}}"
     example = folder / "example.yaml"
     example.write_text(plain.replace("replicated_by: galera", f"replicated_by: galera{schedule}"))
-    for site in lab(folder / "galera.yaml", example):  # the nodes' image has the packages for the schedule
+    for site in lab(folder / "galera.yaml", example, *CONTAINERS):  # the image has the packages for the schedule
         scheduled = site.file.read_text()
         site.file.write_text(scheduled.replace(schedule, ""))
         site.quorate("apply")
@@ -73,7 +74,7 @@ def test_one_server_continues_with_the_vote_of_an_arbitrator(tmp_path_factory: p
     folder = tmp_path_factory.mktemp("arbitrator")
     example = folder / "example.yaml"
     example.write_text((EXAMPLES / "galera.yaml").read_text().replace("galera}", "galera, arbitrator: ctl3}"))
-    for site in lab(folder / "galera.yaml", example):
+    for site in lab(folder / "galera.yaml", example, *CONTAINERS):
         site.quorate("apply")
         assert "ctl3 arbitrator" in site.quorate("status").stdout
         assert_quick_without_changes(site)
@@ -85,7 +86,7 @@ def test_one_server_continues_with_the_vote_of_an_arbitrator(tmp_path_factory: p
 @pytest.mark.timeout(3600)
 def test_the_token_changes_while_a_client_writes(tmp_path_factory: pytest.TempPathFactory) -> None:
     """The servers restart one at a time, so their time-outs differ for a while."""
-    for site in lab(tmp_path_factory.mktemp("token") / "galera.yaml", EXAMPLES / "galera.yaml"):
+    for site in lab(tmp_path_factory.mktemp("token") / "galera.yaml", EXAMPLES / "galera.yaml", *CONTAINERS):
         site.quorate("apply")
         create_table(site, "ctl1")
         plain, boots = site.file.read_text(), [site.boot(node) for node in NODES]

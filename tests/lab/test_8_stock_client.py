@@ -1,6 +1,6 @@
 """The standard OpenStack client works after the loss of any process and any node.
 
-Long (half an hour), so only `make test-long` runs it. docs/measured.md has the seconds that were seen.
+docs/measured.md has the seconds that were seen.
 """
 
 import os
@@ -18,15 +18,8 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(600)]
 CLIENT = Path(sys.executable).parent / "openstack"
 OBJECTIVE = 60.0
 """Seconds: what examples/lab.yaml promises for Identity and Image."""
-PROCESSES = [
-    *(("mariadb", node) for node in ("active",)),
-    *(("glance-api", node) for node in ("ctl1", "ctl2")),
-    *(
-        (unit, node)
-        for unit in ("rabbitmq-server", "keystone", "haproxy", "memcached")
-        for node in ("ctl1", "ctl2", "ctl3")
-    ),
-]
+PROCESSES = [("mariadb", "active"), ("glance-api", "ctl1"), ("glance-api", "ctl2")]
+"""Those on DRBD. The others are tested in the reference cloud."""
 
 
 @pytest.fixture(autouse=True)
@@ -38,11 +31,15 @@ def _ready(openstack: Site) -> None:
 @pytest.mark.parametrize(("unit", "node"), PROCESSES)
 def test_a_process_that_is_killed_or_frozen(openstack: Site, tmp_path: Path, unit: str, node: str, signal: str) -> None:
     where = openstack.await_ready()["active"]["database"] if node == "active" else node
-    openstack.on(where, "systemctl", "kill", f"--signal={signal}", "--kill-whom=all", f"{unit}.service")
-    print(f"{unit} on {where}, {signal}: {_until_everything_works(openstack, tmp_path)}")
+    assert_clients_continue(openstack, tmp_path, unit, where, signal)
+
+
+def assert_clients_continue(site: Site, folder: Path, unit: str, node: str, signal: str) -> None:
+    site.on(node, "systemctl", "kill", f"--signal={signal}", "--kill-whom=all", f"{unit}.service")
+    print(f"{unit} on {node}, {signal}: {_until_everything_works(site, folder)}")
     # Clients may have continued before the process is replaced.
-    openstack.on(where, "systemctl", "kill", "--signal=CONT", "--kill-whom=all", f"{unit}.service", check=False)
-    _settle(openstack)
+    site.on(node, "systemctl", "kill", "--signal=CONT", "--kill-whom=all", f"{unit}.service", check=False)
+    _settle(site)
 
 
 @pytest.mark.parametrize("node", ["ctl1", "ctl2", "ctl3"])

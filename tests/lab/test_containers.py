@@ -68,34 +68,6 @@ def test_a_stale_node_doesn_t_begin_after_a_power_cut_in_a_schema_change(galera:
     assert [galera.sql(node, "SELECT COUNT(*) FROM d.t") for node in NODES] == ["2000"] * 3
 
 
-def test_a_drill_cuts_the_power_of_all_in_a_schema_change_with_a_node_out(galera: Site) -> None:
-    galera.on("ctl1", "crm_resource", "--cleanup")
-    galera.await_ready()
-    report = galera.json("drill", *WORST)
-    assert (report["fault"], report["lost"]) == ("power-loss+schema-change+one-out", 0)
-    assert "quorate_drill" not in galera.sql("ctl1", "SHOW DATABASES")
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("work", overlap.WORK)
-def test_the_writer_loses_its_power_during_work(galera: Site, work: str) -> None:
-    assert galera.json("drill", "power-loss", "--on", "active:database", "--during", work)["lost"] == 0
-    for node in NODES:  # HAProxy has ended the sessions of the clients that were connecting to the writer
-        sessions = ("sh", "-c", 'echo show sess | socat - "$0"', front.SOCKET)
-        await_that(lambda node=node, words=sessions: " fe=database " not in galera.on(node, *words), "no session", 30)
-
-
-@pytest.mark.long
-def test_a_drill_finds_a_server_that_takes_an_erased_position_for_an_old_one(galera: Site) -> None:
-    right, wrong = 'return recovered() | {"interrupted": True}', 'return {"cluster": "", "change": NEVER_STARTED}'
-    for node in NODES:
-        galera.on(node, "sed", "--in-place", f"s/{right}/{wrong}/", START)
-    try:
-        assert galera.json("drill", *WORST, status=1)["lost"] > 0
-    finally:
-        galera.quorate("apply")
-
-
 def continue_without_the_newest_node(site: Site, database: str) -> None:
     """Row 1 is on all nodes. Row 2 is only on ctl3, which stays without power. Row 3 is on the others."""
     site.await_ready(but="A failed action")
@@ -148,6 +120,41 @@ def test_an_operator_chooses_between_two_histories(galera: Site) -> None:
     status = galera.await_ready(but="A failed action")
     assert [galera.sql(node, "SELECT id FROM twice.t").split() for node in NODES] == [["1", "2"]] * 3
     assert "ctl2" in {each["node"] for each in status["set_aside"]}
+
+
+def make_ready(site: Site) -> None:
+    site.await_ready(but="A failed action")
+    site.on("ctl1", "crm_resource", "--cleanup")
+    site.await_ready()
+
+
+def test_a_drill_cuts_the_power_of_all_in_a_schema_change_with_a_node_out(galera: Site) -> None:
+    make_ready(galera)
+    report = galera.json("drill", *WORST)
+    assert (report["fault"], report["lost"]) == ("power-loss+schema-change+one-out", 0)
+    assert "quorate_drill" not in galera.sql("ctl1", "SHOW DATABASES")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("work", overlap.WORK)
+def test_the_writer_loses_its_power_during_work(galera: Site, work: str) -> None:
+    make_ready(galera)
+    assert galera.json("drill", "power-loss", "--on", "active:database", "--during", work)["lost"] == 0
+    for node in NODES:  # HAProxy has ended the sessions of the clients that were connecting to the writer
+        sessions = ("sh", "-c", 'echo show sess | socat - "$0"', front.SOCKET)
+        await_that(lambda node=node, words=sessions: " fe=database " not in galera.on(node, *words), "no session", 30)
+
+
+@pytest.mark.long
+def test_a_drill_finds_a_server_that_takes_an_erased_position_for_an_old_one(galera: Site) -> None:
+    make_ready(galera)
+    right, wrong = 'return recovered() | {"interrupted": True}', 'return {"cluster": "", "change": NEVER_STARTED}'
+    for node in NODES:
+        galera.on(node, "sed", "--in-place", f"s/{right}/{wrong}/", START)
+    try:
+        assert galera.json("drill", *WORST, status=1)["lost"] > 0
+    finally:
+        galera.quorate("apply")
 
 
 def test_the_lab_leaves_nothing_behind(galera: Site) -> None:
