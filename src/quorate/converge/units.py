@@ -91,8 +91,8 @@ class StartUnits:
             # A socket can't be bound again while the service that received it still runs.
             if sockets := [unit for unit in running if unit.endswith(".socket")]:
                 shown = await host.run("systemctl", "show", "--property=Triggers", "--value", "--", *sockets)
-                services = list(dict.fromkeys(shown.stdout.split()))
-                await host.run("systemctl", "stop", "--", *services, timeout=START_TIMEOUT)
+                if services := list(dict.fromkeys(shown.stdout.split())):
+                    await host.run("systemctl", "stop", "--", *services, timeout=START_TIMEOUT)
                 due += [unit for unit in services if unit in self.files and unit not in due]
             await host.run("systemctl", "restart", "--", *running, timeout=START_TIMEOUT)
         if others := [unit for unit in due if unit not in running]:
