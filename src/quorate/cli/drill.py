@@ -143,7 +143,16 @@ def drill(
         raise InputError("`--during` and `--one-out` need a FAULT and its target, or `--random`")
     if during and not (chance and during == ANY_WORK):
         overlap.check_work(during)
-    options = Options(drill_options.names(probe), rate, not quick, patience, guarded, servers, during, one_out)
+    options = Options(
+        drill_options.names(probe),
+        rate,
+        thorough=not quick,
+        patience=patience,
+        guarded=guarded,
+        servers=servers,
+        during=during,
+        one_out=one_out,
+    )
     chosen = options.fault(fault) if fault else None
     site = Site.open(file)
     if chosen:

@@ -346,9 +346,9 @@ class HostState:
     streams: tuple[str, ...] = ()
     """The names of RabbitMQ's streams, according to this host's broker: VHOST/NAME, percent-encoded."""
     galera: GaleraState | None = None
+    """None: no server answered, or it wasn't requested."""
     galera_aside: Mapping[str, int] = field(default_factory=dict)
     """By name: the bytes of each copy that its Galera server has set aside."""
-    """None: no server answered, or it wasn't requested."""
     routed_to: str = ""
     """The server to which this host's HAProxy sends all clients of the requested service."""
     own: Mapping[str, OwnFile] = field(default_factory=dict)

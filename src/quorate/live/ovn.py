@@ -14,14 +14,14 @@ from quorate.hosts import Hosts
 from quorate.services import chassis, ovn
 
 ANSWER_LIMIT = 5.0
-"""Seconds. A host or a program that doesn't answer has a sentence of its own."""
+"""Seconds. Without an answer the state is unknown, and this module reports nothing."""
 REPEAT_AFTER = 5.0
 """Seconds: longer than an election, and than the next attempt of a chassis after it."""
 RESET = "ovn-appctl --target=ovn-controller sb-cluster-state-reset"
 
 
 async def faults(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
-    """What lasts on these hosts, each a sentence."""
+    """The faults on these hosts that are still there after `REPEAT_AFTER`, each a sentence."""
     if not await _read(hosts, design, names):
         return []
     await asyncio.sleep(REPEAT_AFTER)
@@ -53,7 +53,7 @@ async def _read(hosts: Hosts, design: Design, names: Collection[str]) -> list[st
         return of_server(database.name, name, status)
 
     servers = await asyncio.gather(*(server(each, name) for each in ovn.DATABASES for name in having(each.unit)))
-    if any(servers):  # that is the cause
+    if any(servers):  # they explain the disconnected chassis
         return [sentence for sentence in servers if sentence]
     clients = having(chassis.CONTROLLER)
     states = await asyncio.gather(

@@ -316,7 +316,7 @@ listen database
     # does, unless the client has left already.
     filter trace quiet
     option abortonclose
-    # One entry: the writer, until it fails or leaves. Each client takes the room of another one while it connects.
+    # The only entry is the writer. Each connecting client also needs a slot, and a full table would evict the entry.
     stick-table type integer size {2 * front.SECTION_CONNECTIONS} peers database
 {stays}    stick store-request int(1)
     # A connection that fails goes to another server, which is the writer from then on.
