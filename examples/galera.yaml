@@ -1,4 +1,4 @@
-# A database whose clients wait for about two seconds when its active node fails: a server with all data on each node.
+# A database whose clients wait for about three seconds when its active node fails: a server with all data on each node.
 cluster: galera
 nodes: [ctl1, ctl2, ctl3]
 services:

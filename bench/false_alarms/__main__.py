@@ -1,7 +1,7 @@
 """Looks for false alarms of a cluster under stress: `python -m bench.false_alarms FOLDER`, as root.
 
-A configuration is examples/database.yaml or examples/galera.yaml with a value of `token`. It gets the stress once for
-each length of pauses.
+A configuration is examples/database.yaml or examples/galera.yaml with a value of `token`; `galera` has none. It gets
+the stress once for each length of pauses.
 The same command continues an interrupted run, and one with a higher --count adds rounds.
 """
 
@@ -10,7 +10,7 @@ from bench.shared import rounds
 
 from quorate.cli.signals import end_like_ctrl_c
 
-CONFIGURATIONS = ("500ms", "750ms", "1s", "2s", *(trials.GALERA + token for token in ("1s", "3s", "5s")))
+CONFIGURATIONS = ("500ms", "750ms", "1s", "2s", "galera", "galera-1s", "galera-3s", "galera-5s")
 
 
 def main() -> None:

@@ -21,7 +21,7 @@ SIGNS = {
 }
 """By column and program: the message in a journal."""
 SOURCES = {source for sign in SIGNS.values() for source in sign}
-GALERA = "galera-"
+GALERA = "galera"
 """The name of a configuration is its token. With Galera it has this prefix."""
 
 

@@ -51,7 +51,8 @@ def visit(folder: Path, round_: int, name: str, measurements: Sequence[str], *, 
     """
     configuration = GALERA if name.startswith(trials.GALERA) else DRBD
     file = labs.cluster_file(folder, f"token-{name}", configuration.cluster_file)
-    file.write_text(f"{file.read_text()}token: {name.removeprefix(trials.GALERA)}\n")
+    if token := name.removeprefix(trials.GALERA).removeprefix("-"):
+        file.write_text(f"{file.read_text()}token: {token}\n")
     site, shown = Site.open(file), progress()
     with labs.running(site, spec_of(site), folder / "failures" / f"{round_:02}-{name}", shown, keep=keep):
         configuration.set_up(site, shown)

@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 import pytest
 
 from quorate.cluster.loading import load
+from quorate.services import galera_eviction
 
 from .conftest import EXAMPLES, Site, assert_quick_without_changes, lab
 from .test_5_backup import await_copy, permit
@@ -23,10 +24,12 @@ def test_clients_get_another_server_without_a_start_of_mariadb(tmp_path_factory:
         site.quorate("status")
         assert_quick_without_changes(site)
         assert_deleted_data_comes_back(site)
-        for fault in ("power-loss", "kill"):
+        for fault, seconds in (("power-loss", 1.5), ("kill", 0.6)):
             before = site.json("status")["active"]["database"]
             site.json("drill", fault, "--on", "active:database")
-            assert site.json("status")["active"]["database"] not in (before, None), "it doesn't move back"
+            after = site.json("status")["active"]["database"]
+            assert after not in (before, None), "it doesn't move back"
+            assert f"time-out was {seconds} s" in evictions(site, after)
         site.json("drill", "power-loss", "--on", "all")
 
 
@@ -99,6 +102,10 @@ def test_the_token_changes_while_a_client_writes(tmp_path_factory: pytest.TempPa
         assert written["longest"] < 5
         assert all(rows(site, node) >= set(written["acknowledged"]) for node in NODES)
         assert [site.boot(node) for node in NODES] == boots, "no node was fenced"
+
+
+def evictions(site: Site, node: str) -> str:
+    return site.on(node, "journalctl", "--unit", galera_eviction.UNIT)
 
 
 def assert_deleted_data_comes_back(site: Site) -> None:

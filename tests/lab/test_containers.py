@@ -13,7 +13,7 @@ from quorate.services import front
 from quorate.services.galera import START
 
 from .conftest import EXAMPLES, Site, await_that, lab
-from .test_5_galera import assert_deleted_data_comes_back
+from .test_5_galera import assert_deleted_data_comes_back, evictions
 
 NODES = ("ctl1", "ctl2", "ctl3")
 WORST = ("power-loss", "--on", "all", "--during", "schema-change", "--one-out")
@@ -43,6 +43,15 @@ def test_a_container_can_t_change_this_machine(galera: Site) -> None:
 
 def test_a_dropped_table_is_restored_on_all_servers(galera: Site) -> None:
     assert_deleted_data_comes_back(galera)
+
+
+def test_a_killed_server_is_evicted_before_its_time_out(galera: Site) -> None:
+    galera.await_ready()
+    galera.on("ctl1", "pkill", "-KILL", "mariadbd")
+    for node in NODES[1:]:
+        await_that(lambda node=node: "time-out was 1.8 s" in evictions(galera, node), "the short time-out", 30)
+    make_ready(galera)
+    assert "evs.suspect_timeout = PT3S" in galera.sql("ctl2", "SELECT @@wsrep_provider_options")
 
 
 def test_a_stale_node_doesn_t_begin_after_a_power_cut_in_a_schema_change(galera: Site) -> None:

@@ -72,6 +72,7 @@ FIRST_COMPUTE_NODE = 101
 BMC_TIMEOUT, BMC_WAIT = timedelta(seconds=20), timedelta(seconds=2)
 """The defaults of fence_ipmilan."""
 TOKEN = timedelta(seconds=1)
+MEMBER_TIMEOUT = timedelta(seconds=3)
 SHORTEST_DISK_TIMEOUT = timedelta(seconds=8)
 """Longer than a healthy disk stalls under load, and than a multipath failover."""
 LONGEST_DISK_TIMEOUT = timedelta(seconds=60)
@@ -119,7 +120,7 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
     networks = _networks(worked, written.networks, with_front=bool(apis))
     services = Services.model_validate(
         {
-            "database": _database(worked, written.services.database, list(nodes), networks),
+            "database": _database(worked, written.services.database, list(nodes), networks, written.token),
             "messaging": _messaging(worked, written.services.messaging, list(nodes), networks),
             **{
                 name: _api(worked, name, body, list(nodes), hypervisors, networks, has_ceph=written.ceph is not None)
@@ -292,7 +293,11 @@ def _bmc(worked: Worked, node: Path, number: int, written: WrittenBmc) -> Bmc:
 
 
 def _database(
-    worked: Worked, written: WrittenDatabase | None, nodes: list[str], networks: dict[str, Network]
+    worked: Worked,
+    written: WrittenDatabase | None,
+    nodes: list[str],
+    networks: dict[str, Network],
+    token: timedelta | None,
 ) -> Database | None:
     if written is None:
         return None
@@ -308,6 +313,7 @@ def _database(
         worked.unknown.add((*path, "on"))
     return Database(
         arbitrator=arbitrator,
+        member_timeout=_member_timeout(worked, written.member_timeout, token) if replicated_by == "galera" else None,
         engine=worked.choose((*path, "engine"), written.engine, "mariadb", ONLY_ONE),
         replicated_by=replicated_by,
         on=on,
@@ -317,6 +323,14 @@ def _database(
         backup=_backup(written.backup, worked, (*path, "backup")) if written.backup else None,
         settings=_settings(worked, (*path, "settings"), written.settings),
     )
+
+
+def _member_timeout(worked: Worked, written: timedelta | None, token: timedelta | None) -> timedelta:
+    """Galera's time-out. It follows only a written `token`."""
+    default, why = MEMBER_TIMEOUT, "longer than TCP stalls when it loses packets"
+    if token:
+        default, why = timedelta(seconds=min(5, max(1, round(token.total_seconds())))), "`token`, within 1 to 5 s"
+    return worked.choose(("services", "database", "member_timeout"), written, default, why)
 
 
 def _settings(worked: Worked, path: Path, written: dict[str, Any] | None) -> dict[str, Any]:

@@ -144,6 +144,8 @@ class Database(Model):
     """MariaDB's variables, as written."""
     arbitrator: str | None = None
     """With `galera` on two nodes: the third member, which has a vote and no data."""
+    member_timeout: timedelta | None = None
+    """With `galera`: the time after which a silent member is evicted."""
 
 
 class Messaging(Model):

@@ -41,6 +41,7 @@ from quorate.cluster.values import (
     Interface,
     Interfaces,
     LostWrites,
+    MemberTimeout,
     Mtu,
     Name,
     Names,
@@ -126,6 +127,7 @@ class WrittenDatabase(Written):
     replicated_by: Annotated[str | None, BeforeValidator(word("drbd", "galera"))] = None
     on: Replicas = None
     arbitrator: Name = None
+    member_timeout: MemberTimeout = None
     size: Size = None
     vip: Address = None
     port: Port = None

@@ -25,6 +25,7 @@ def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
         _at_least_one_service,
         _placed_on_declared_nodes,
         _placed_on_enough_nodes,
+        _galera_keys_have_galera,
         _arbitrator_is_a_third_node,
         _volume_keys_have_a_volume,
         _bucket_keys_have_a_bucket,
@@ -94,23 +95,31 @@ def _placed_on_enough_nodes(written: WrittenCluster, cluster: Cluster) -> Iterat
             yield Problem("one-instance", path, what, means, "List two or more nodes.", also=also)
 
 
-def _arbitrator_is_a_third_node(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
+def _galera_keys_have_galera(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
     given, database = written.services.database, cluster.services.database
-    if not given or not database or not (node := given.arbitrator):
+    if not given or not database or database.replicated_by == "galera":
+        return
+    above: Path = ("services", "database")
+    for key in ("arbitrator", "member_timeout"):
+        if getattr(given, key):
+            yield Problem(
+                "key-unused",
+                (*above, key),
+                f"`{key}` has no effect on a DRBD volume",
+                todo="Remove it, or write `replicated_by: galera`.",
+                also=((*above, "replicated_by"),),
+                at_key=True,
+                severity=Severity.WARNING,
+            )
+
+
+def _arbitrator_is_a_third_node(_written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
+    database = cluster.services.database
+    if not database or not (node := database.arbitrator):
         return
     above: Path = ("services", "database")
     path = (*above, "arbitrator")
-    if database.replicated_by != "galera":
-        yield Problem(
-            "key-unused",
-            path,
-            "`arbitrator` has no effect on a DRBD volume",
-            todo="Remove it, or write `replicated_by: galera`.",
-            also=((*above, "replicated_by"),),
-            at_key=True,
-            severity=Severity.WARNING,
-        )
-    elif node not in cluster.nodes:
+    if node not in cluster.nodes:
         what = f"the arbitrator is placed on {quoted(node)}, which isn't declared under `nodes`"
         yield Problem("undeclared-node", path, what, todo=suggestion(node, cluster.nodes), also=(("nodes",),))
     elif node in database.on:

@@ -156,6 +156,8 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
     spelled |= {"on": list(service.on)}
     if isinstance(service, Database) and service.arbitrator:
         spelled |= {"arbitrator": service.arbitrator}
+    if isinstance(service, Database) and service.member_timeout:
+        spelled |= {"member_timeout": units.write_duration(service.member_timeout)}
     if isinstance(service, Image | BlockStorage) and (store := service.store):
         spelled |= {"store": _store(store)}
     if isinstance(service, Database | Messaging | Image | BlockStorage):

@@ -25,6 +25,9 @@ find_peer       selects the broker whose cluster a new RabbitMQ broker joins
 galera_start    starts MariaDB in a Galera cluster, or begins the cluster with the newest data
 galera_aside    its part that keeps a copy of data before a state transfer overwrites it
 galera_state    tells HAProxy and the other nodes the state of this node's MariaDB
+sql_socket      its client for MariaDB; other programs import it
+galera_eviction shortens Galera's time-out when a member has certainly failed
+process_group   its connection to Corosync
 galera_arbitrator
                 runs the third member of a Galera cluster with two servers
 broker_failover lets OpenStack's services leave a broker whose host is off

@@ -6,6 +6,7 @@ restarts or reloads the service.
 database               MariaDB on a replicated file system, with a floating address
 galera                 MariaDB as a Galera cluster, behind HAProxy
 galera_members         what its members have in common, and the arbitrator
+galera_eviction        the faster eviction of a member that has certainly failed
 messaging              RabbitMQ: a cluster of brokers, or one broker on a replicated file system
 rabbitmq               configuration files, names and ports of a broker
 identity               Keystone

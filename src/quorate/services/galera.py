@@ -31,6 +31,7 @@ from quorate.services import database as mariadb
 from quorate.services import database_settings, front, galera_members
 from quorate.services.agents import agent_files
 from quorate.services.backup_schedule import schedule
+from quorate.services.galera_eviction import eviction
 from quorate.services.galera_members import REPLICATION_PORT
 from quorate.services.only_on import only_on
 from quorate.services.parts import Clone, File, Listener, Location, Part, Reach, ServiceDesign, Unit, join
@@ -72,6 +73,7 @@ def blueprint(database: Database, cluster: Cluster) -> Part:
                 balancing={host: (routing(host, servers, database, cluster),) for host in cluster.nodes},
             ),
             galera_members.arbitrator(database, cluster, _states(database, cluster).values()),
+            eviction(database, cluster, NOTE),
             schedule(database, cluster, mariadb.UNIT, mariadb.SOCKET, _states(database, cluster)),
         ]
     )
@@ -136,6 +138,7 @@ def _files(host: str, database: Database, cluster: Cluster) -> tuple[File, ...]:
         ),
         *agent_files("galera-server", "mariadb"),
         File("/usr/lib/quorate/galera_aside.py", (node.source("galera_aside"),)),
+        File("/usr/lib/quorate/sql_socket.py", (node.source("sql_socket"),), restarts=(mariadb.UNIT,)),
         File(START, (node.source("galera_start"),), mode=0o755),
         File(STATE, (node.source("galera_state"),), mode=0o755, restarts=(mariadb.UNIT,)),
         File(ACCOUNTS, (ACCOUNTS_OF_NEW_DATABASE,)),
@@ -159,7 +162,8 @@ def configuration(host: str, database: Database, cluster: Cluster) -> str:
     """
     own = cluster.internal_address(host)
     others = [each for each in reversed(database.on) if each != host]
-    options = galera_members.options(f"{own}:{REPLICATION_PORT}", mariadb.CERTIFICATE, galera_members.patience(cluster))
+    seconds = galera_members.patience(database)
+    options = galera_members.options(f"{own}:{REPLICATION_PORT}", mariadb.CERTIFICATE, seconds)
     return f"""\
 [mariadbd]
 bind-address                   = {own}
@@ -265,7 +269,7 @@ def routing(host: str, servers: dict[str, str], database: Database, cluster: Clu
     A server that is about to stop keeps its connections. HAProxy would also send it new ones while it is in the table.
     A condition can't ask for this state of a server, but for the usable servers of a backend. So each has its own.
     """
-    seconds = galera_members.patience(cluster)
+    seconds = galera_members.patience(database)
     peers = "".join(f"    peer {each} {cluster.internal_address(each)}:{PEERS_PORT}\n" for each in cluster.nodes)
     lines = "".join(
         f"    server {name} {address} id {number}{' backup' if name == host else ''}\n"

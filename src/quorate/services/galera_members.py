@@ -8,7 +8,6 @@ from collections.abc import Iterable
 
 from quorate import node
 from quorate.cluster.model import Cluster, Database
-from quorate.services import slow_nodes
 from quorate.services.parts import File, Listener, Part, Reach, Secret, Unit
 
 REPLICATION_PORT = 4567
@@ -24,9 +23,10 @@ def servers(database: Database, cluster: Cluster) -> str:
     return f"gcomm://{','.join(str(cluster.internal_address(each)) for each in database.on)}"
 
 
-def patience(cluster: Cluster) -> int:
-    """Seconds without an answer after which a member is lost: more on slow nodes, up to Galera's default."""
-    return slow_nodes.stretched(1, cluster, 5)
+def patience(database: Database) -> int:
+    """Seconds without an answer after which a member is lost, unless there is evidence (`galera_eviction`)."""
+    assert database.member_timeout
+    return round(database.member_timeout.total_seconds())
 
 
 def options(place: str, certificate: str, seconds: int) -> str:
@@ -55,7 +55,7 @@ def arbitrator(database: Database, cluster: Cluster, states: Iterable[str]) -> P
         return Part()
     address = str(cluster.internal_address(host))
     place = f"{address}:{ARBITRATOR_PORT}"
-    garbd = command(host, cluster.name, servers(database, cluster), place, "%d/certificate", patience(cluster))
+    garbd = command(host, cluster.name, servers(database, cluster), place, "%d/certificate", patience(database))
     files = (
         File(f"{FOLDER}/galera_servers.py", (node.source("galera_servers"),), restarts=(UNIT,)),
         File(f"{FOLDER}/galera-arbitrator", (node.source("galera_arbitrator"),), mode=0o755, restarts=(UNIT,)),

@@ -349,6 +349,12 @@ def test_a_key_without_effect_gets_a_warning(services: str, keys: list[str]) -> 
     assert [found.what.split("`")[1] for found in warnings] == keys
 
 
+def test_galera_s_keys_have_no_effect_on_drbd() -> None:
+    text = MINIMAL.replace("database:", "database: {arbitrator: ctl3, member_timeout: 2s}")
+    warnings = read(text.encode(), "c.yaml").warnings
+    assert [found.what.split("`")[1] for found in warnings] == ["arbitrator", "member_timeout"]
+
+
 @pytest.mark.parametrize(
     ("keys", "expected"),
     [

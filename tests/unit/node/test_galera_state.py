@@ -46,7 +46,7 @@ def test_a_slow_server_stays_healthy_and_a_hung_one_does_not(
     """HAProxy ends all connections to a server that isn't healthy. A busy one has needed 0.7 s for an answer."""
     monkeypatch.setenv("USER", "root")
     *options, provider = galera(free_port())
-    provider += f";evs.keepalive_period=PT0.3S;evs.suspect_timeout=PT{seconds}S"
+    provider += f";evs.keepalive_period=PT0.3S;evs.suspect_timeout=PT{seconds}S;gmcast.peer_timeout=PT{seconds}S"
     with running("--no-defaults", *options, provider, f"--pid-file={tmp_path}/pid") as server:
         (watch := galera_state.Watch(str(server.socket), str(tmp_path / "note"))).start()
         await_that(lambda: watch.state()["healthy"])

@@ -7,7 +7,6 @@ import socket
 import subprocess
 import threading
 from collections.abc import Iterator
-from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -17,19 +16,19 @@ from tests.waiting import await_that
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
-from quorate.node import galera_servers
-from quorate.services import backup_schedule, front, galera
+from quorate.node import galera_eviction, galera_servers
+from quorate.services import backup_schedule, front, galera, galera_members
 from quorate.services.parts import Clone
 
 HOSTS = ("ctl1", "ctl2", "ctl3")
 NETWORK = f"{ports.NETWORK}.0."
 """This machine's own addresses, in place of the nodes'."""
+FILE = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: galera}}\n"
 
 
 @pytest.fixture
 def cluster() -> Cluster:
-    text = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: galera}}\n"
-    return load(text, "lab.yaml")
+    return load(FILE, "lab.yaml")
 
 
 class Server:
@@ -210,12 +209,12 @@ def test_a_client_that_connects_to_a_dead_writer_doesn_t_hang(
 
 
 @pytest.mark.needs("haproxy")
-@pytest.mark.parametrize(("token", "failures"), [(1, 3), (3, 11)])
+@pytest.mark.parametrize(("token", "failures"), [("token: 1s", 3), ("", 11)])
 def test_a_few_failed_checks_cut_off_no_client(
-    cluster: Cluster, servers: dict[str, Server], tmp_path: Path, token: int, failures: int
+    servers: dict[str, Server], tmp_path: Path, token: str, failures: int
 ) -> None:
     """One lost packet fails a check."""
-    cluster, writer = cluster.model_copy(update={"token": timedelta(seconds=token)}), servers["ctl1"]
+    cluster, writer = load(FILE + token.encode(), "lab.yaml"), servers["ctl1"]
     with contextlib.closing(Router(tmp_path, "ctl3", cluster)) as router:
         await_that(lambda: writer.checks > 1 and router.writer() == "ctl1")
         _, client = router.connect()
@@ -228,10 +227,35 @@ def test_a_few_failed_checks_cut_off_no_client(
             client.recv(1)
 
 
-@pytest.mark.parametrize(("token", "seconds"), [("500ms", 1), ("1s", 1), ("3s", 3), ("30s", 5)])
-def test_all_members_wait_longer_for_slow_nodes(token: str, seconds: int) -> None:
-    database = "{replicated_by: galera, arbitrator: ctl3}"
-    text = f"cluster: lab\ntoken: {token}\nnodes: [ctl1, ctl2, ctl3]\nservices: {{database: {database}}}\n"
+@pytest.mark.needs("haproxy")
+def test_evidence_marks_only_a_server_with_several_failed_checks_as_down(
+    servers: dict[str, Server], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(galera_members, "patience", lambda _: 10_000)
+    with contextlib.closing(Router(tmp_path, "ctl3", load(FILE, "lab.yaml"))) as router:
+        monkeypatch.setattr(galera_servers, "HAPROXY_SOCKET", str(router.socket))
+        await_that(lambda: router.writer() == "ctl1" and {router.status(each) for each in HOSTS} == {"UP"})
+        _, client = router.connect()
+        servers["ctl1"].healthy, before = False, servers["ctl1"].checks
+        await_that(lambda: servers["ctl1"].checks > before + galera_eviction.FAILED_CHECKS + 1)
+        assert router.writer() == "ctl1"
+        galera_eviction.mark_failing_servers()
+        assert [router.status(each) for each in HOSTS] == ["DOWN", "UP", "UP"]
+        assert (client.recv(1), router.writer()) == (b"", "ctl2")
+        servers["ctl1"].healthy = True
+        await_that(lambda: router.status("ctl1") == "UP")
+
+
+@pytest.mark.parametrize(
+    ("token", "own", "seconds"),
+    [
+        *(("", "", 3), ("token: 500ms", "", 1), ("token: 1s", "", 1), ("token: 4s", "", 4), ("token: 30s", "", 5)),
+        ("token: 1s", ", member_timeout: 2s", 2),
+    ],
+)
+def test_all_members_wait_equally_long(token: str, own: str, seconds: int) -> None:
+    database = f"{{replicated_by: galera, arbitrator: ctl3{own}}}"
+    text = f"cluster: lab\n{token}\nnodes: [ctl1, ctl2, ctl3]\nservices: {{database: {database}}}\n"
     for host in work_out(load(text.encode(), "lab.yaml")).hosts.values():
         settings = "".join(str(part) for file in host.files for part in file.content)
         assert f"gmcast.peer_timeout=PT{seconds}S;evs.suspect_timeout=PT{seconds}S;" in settings
