@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from quorate.drill.server.first import HOST
-from quorate.services import front
+from quorate.services import front, ovn
 
 from .conftest import QUORATE, Site, await_that
 from .test_5_total_loss import openstack
@@ -96,7 +96,34 @@ def test_status_names_a_compute_node_without_a_connection_to_ovn(reference: Site
     finally:
         reference.on("cmp1", *change, f"external-ids:ovn-remote={remote}")
     assert missing.startswith("cmp1 isn't connected to OVN's database")
+    reference.on("cmp1", "systemctl", "stop", "ovn-host")
+    try:
+        assert "ovn-controller on cmp1 doesn't answer" in reference.quorate("status", status=1).stdout
+    finally:
+        reference.on("cmp1", "systemctl", "start", "ovn-host")
     reference.await_ready()
+
+
+def test_ovn_continues_with_its_last_copy(reference: Site) -> None:
+    """The copy of ctl1 lacks a network."""
+    reference.await_ready()
+    assert "nothing to decide" in reference.quorate("recover", "network", status=1).stderr
+    reference.on("ctl1", "systemctl", "stop", ovn.CENTRAL)
+    network = openstack(reference, "network", "create", "late", "-f", "value", "-c", "id")
+    for node in ("ctl2", "ctl3"):
+        reference.on(node, "systemctl", "stop", ovn.CENTRAL)
+        reference.on(node, "rm", *(each.file for each in ovn.DATABASES))
+    assert "may have newer data" in reference.quorate("recover", "network", status=1).stderr
+    for node in CONTROLLERS:
+        reference.on(node, "systemctl", "start", "--no-block", ovn.CENTRAL)
+    await_that(lambda: "only ctl1 has" in reference.quorate("recover", "network", status=None).stdout, "a choice")
+    assert "quorate recover network" in reference.quorate("status", status=1).stdout
+    reference.quorate("recover", "network", "--from", "ctl1", "--yes")
+    reference.await_ready(but="A failed action")
+    assert network in reference.on("ctl2", "ovn-nbctl", "--no-leader-only", "ls-list")
+    openstack(reference, "network", "delete", "late")
+    openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")  # needs all clients of OVN
+    assert first(reference)["status"] == "ACTIVE"
 
 
 def test_a_console_of_a_dead_compute_node_is_refused(reference: Site) -> None:

@@ -16,7 +16,9 @@ from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
 from quorate.live import State, galera_copies, read
 from quorate.live.copies import moment
+from quorate.live.ovn import server_hosts
 from quorate.progress import Say
+from quorate.reconcile import ovn_recovery
 from quorate.services.parts import ServiceDesign, Volume
 from quorate.services.replicated_filesystem import filesystem_id
 
@@ -45,9 +47,8 @@ def recover(
     if yes and node is None:
         raise InputError("`--yes` needs a choice", where="--from", todo="Name a node, or leave out `--yes`.")
     site = Site.open(file)
-    volume = _volume(site, service, node)
+    copies = _copies(site, service, node)
     site.enter()
-    copies = _OfVolume(site, service, volume) if volume else _OfGalera(site, site.design.services[service])
     if node is None:
         choices = asyncio.run(copies.choices())
         for name, lines in choices.items():
@@ -64,7 +65,8 @@ def recover(
         if not yes:
             typer.confirm(f"Continue with the copy of {node}?", abort=True)
         asyncio.run(carry_out())
-    print(f"{service} is active on {node}." if volume else f"{service} is active, with the data of {node}.")
+    where = f" on {node}" if isinstance(copies, _OfVolume) else f", with the data of {node}"
+    print(f"{service} is active{where}.")
 
 
 @dataclass(frozen=True)
@@ -129,6 +131,32 @@ class _OfGalera:
             return galera_copies.examine(self.service, await read(hosts, self.site.design))
 
 
+@dataclass
+class _OfOvn:
+    """The copies of OVN's databases."""
+
+    site: Site
+    shown: ovn_recovery.Copies | None = None
+
+    async def choices(self) -> dict[str, list[str]]:
+        copies = await self._examine()
+        return {node: list(copies.consequences(node)) for node in copies.choices()}
+
+    async def consequences(self, node: str) -> list[str]:
+        self.shown = await self._examine()
+        return list(self.shown.consequences(node))
+
+    async def keep(self, node: str, say: Say) -> None:
+        if (copies := await self._examine()) != self.shown:
+            raise Refused("the nodes have changed since the question", todo="Run the same command again.")
+        async with self.site.hosts() as hosts:
+            await ovn_recovery.keep(hosts, self.site.design, copies, node, say)
+
+    async def _examine(self) -> ovn_recovery.Copies:
+        async with self.site.hosts() as hosts:
+            return await ovn_recovery.examine(hosts, self.site.design)
+
+
 def consequences(service: str, decision: Decision) -> list[str]:
     """What is lost, and what happens, as lines of text."""
     keep, other, since = decision.keep, decision.other, moment(decision.since)
@@ -158,19 +186,25 @@ def _size(changed: int | None) -> str:
     return "an unknown amount was" if changed is None else f"up to {changed / 1024**2:.1f} MiB were"
 
 
-def _volume(site: Site, service: str, node: str | None) -> Volume | None:
-    """The service's volume; None for a Galera cluster. Raises InputError."""
+def _copies(site: Site, service: str, node: str | None) -> _OfVolume | _OfGalera | _OfOvn:
+    """The service's kind of copies. Raises InputError."""
     volumes = {each.name: each for each in site.design.volumes}
-    known = {name: each for name, each in site.design.services.items() if each.volume or each.servers}
+    known: dict[str, tuple[_OfVolume | _OfGalera | _OfOvn, tuple[str, ...]]] = {}
+    for name, each in site.design.services.items():
+        if each.volume:
+            known[name] = _OfVolume(site, name, volumes[each.volume]), volumes[each.volume].hosts
+        elif each.servers:
+            known[name] = _OfGalera(site, each), tuple(each.servers)
+        elif name == "network":
+            known[name] = _OfOvn(site), server_hosts(site.design)
     if service not in known:
         todo = f"name one of: {', '.join(known)}" if known else "no service of this cluster has one"
         raise InputError(f"`{service}` is no service with a replicated volume", where=str(site.path), todo=todo)
-    volume = volumes.get(known[service].volume or "")
-    nodes = volume.hosts if volume else tuple(known[service].servers)
+    copies, nodes = known[service]
     if node is not None and node not in nodes:
         todo = f"name one of: {', '.join(nodes)}"
         raise InputError(f"`{node}` has no copy of the data of {service}", where="--from", todo=todo)
-    return volume
+    return copies
 
 
 async def _until_active(

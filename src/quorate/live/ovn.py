@@ -10,7 +10,7 @@ from collections.abc import Collection
 
 from quorate.design.model import Design
 from quorate.errors import HostError
-from quorate.hosts import Hosts
+from quorate.hosts import Hosts, Result
 from quorate.services import chassis, ovn
 
 ANSWER_LIMIT = 5.0
@@ -18,6 +18,9 @@ ANSWER_LIMIT = 5.0
 REPEAT_AFTER = 5.0
 """Seconds: longer than an election, and than the next attempt of a chassis after it."""
 RESET = "ovn-appctl --target=ovn-controller sb-cluster-state-reset"
+MEMBER, ALONE, JOINING = "\nStatus: cluster member\n", "\nStatus: disconnected from", "\nStatus: joining cluster\n"
+"""In the output of `cluster/status`: a server with data, the same after a failed election, and one without data."""
+RECOVER = "`quorate recover network`"
 
 
 async def faults(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
@@ -33,35 +36,56 @@ def of_server(database: str, host: str, status: str) -> str:
     found = re.search(r"^Status: (.*)$", status, re.MULTILINE)
     if found is None or (found[1] == "cluster member" and "\nLeader: unknown\n" not in status):
         return ""
-    if found[1] == "joining cluster":
-        return f"{database} on {host} has no data, and waits for a majority of the servers with data."
+    if JOINING in status:
+        waits = "has no data, and waits for a majority of the servers with data"
+        return f"{database} on {host} {waits}. If two have lost theirs, run {RECOVER}."
     return f"{database} on {host} has no leader, and waits for a majority of the servers with data."
 
 
+def server_hosts(design: Design) -> tuple[str, ...]:
+    """The hosts with a server of each database."""
+    return tuple(_having(design, ovn.NORTHBOUND.unit, design.hosts))
+
+
+async def server_status(hosts: Hosts, database: ovn.Database, name: str) -> str:
+    """The output of `cluster/status`; empty without an answer."""
+    answer = await _ask(hosts, name, "ovs-appctl", f"--target={database.control}", "cluster/status", database.name)
+    return answer.stdout if answer else ""
+
+
+def _having(design: Design, unit: str, names: Collection[str]) -> list[str]:
+    return [name for name in names if any(each.name == unit for each in design.all_hosts[name].units)]
+
+
+async def _ask(hosts: Hosts, name: str, *argv: str) -> Result | None:
+    with contextlib.suppress(HostError, TimeoutError):
+        async with asyncio.timeout(ANSWER_LIMIT):
+            return await (await hosts.host(name)).run(*argv, check=False)
+    return None
+
+
 async def _read(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
-    async def ask(name: str, *argv: str) -> str:
-        with contextlib.suppress(HostError, TimeoutError):
-            async with asyncio.timeout(ANSWER_LIMIT):
-                return (await (await hosts.host(name)).run(*argv)).stdout
+    async def server(database: ovn.Database, name: str) -> str:
+        return of_server(database.name, name, await server_status(hosts, database, name))
+
+    async def recovery(name: str) -> str:
+        mark = await _ask(hosts, name, "test", "-e", ovn.UNSYNCHRONISED)
+        if mark is None or mark.status:
+            return ""
+        return f"OVN may lack changes of Neutron, as its recovery on {name} hasn't finished. Run {RECOVER} again."
+
+    async def client(name: str) -> str:
+        answer = await _ask(hosts, name, "ovn-appctl", "--timeout=4", "--target=ovn-controller", "connection-status")
+        why = "`journalctl -u ovn-controller` there shows why."
+        if answer and answer.status:
+            return f"ovn-controller on {name} doesn't answer, so that host gets no changes of networks. {why}"
+        if answer and answer.stdout.strip() == "not connected":
+            effect = f"{name} isn't connected to OVN's database, and gets no changes of networks."
+            return f"{effect} {why} If the database is new, run there: {RESET}"
         return ""
 
-    def having(unit: str) -> list[str]:
-        return [name for name in names if any(each.name == unit for each in design.all_hosts[name].units)]
-
-    async def server(database: ovn.Database, name: str) -> str:
-        status = await ask(name, "ovs-appctl", f"--target={database.control}", "cluster/status", database.name)
-        return of_server(database.name, name, status)
-
-    servers = await asyncio.gather(*(server(each, name) for each in ovn.DATABASES for name in having(each.unit)))
-    if any(servers):  # they explain the disconnected chassis
-        return [sentence for sentence in servers if sentence]
-    clients = having(chassis.CONTROLLER)
-    states = await asyncio.gather(
-        *(ask(name, "ovn-appctl", "--target=ovn-controller", "connection-status") for name in clients)
-    )
-    return [
-        f"{name} isn't connected to OVN's database, and gets no changes of networks. `journalctl -u ovn-controller` "
-        f"there shows why. If the database is new, run there: {RESET}"
-        for name, state in zip(clients, states, strict=True)
-        if state.strip() == "not connected"
-    ]
+    on = _having(design, ovn.NORTHBOUND.unit, names)
+    found = await asyncio.gather(*(server(each, name) for each in ovn.DATABASES for name in on), *map(recovery, on))
+    if not any(found):  # they would explain the disconnected chassis
+        found = await asyncio.gather(*map(client, _having(design, chassis.CONTROLLER, names)))
+    return [sentence for sentence in found if sentence]

@@ -10,10 +10,16 @@ creates a cluster only if FILE.begins exists, which `quorate apply` writes once.
 
 A server without its file is a new member. The cluster still counts the old one, which never returns, so it could lose
 one server less. `join` waits until the new member has joined, and removes the old one with the same address.
+
+After the loss of two files, `quorate recover` writes FILE.recovers. The last server then begins a new cluster with its
+data, and keeps the old file as FILE.before-recovery.
 """
 
+import hashlib
+import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -21,6 +27,8 @@ import time
 ELECTION = 4000
 """Milliseconds without the leader until another one is elected. OVN's default is 1000, which busy machines exceed."""
 INTERVAL = 0.5
+NEVER_JOINED = 2
+"""An exit status of `ovsdb-tool db-cid`."""
 
 
 def create(file: str, schema: str, name: str, address: str, *others: str) -> None:
@@ -32,6 +40,8 @@ def create(file: str, schema: str, name: str, address: str, *others: str) -> Non
     if os.path.exists(file):
         # Without this, the node would create another cluster after the loss of its file.
         remove(begins)
+        if os.path.exists(f"{file}.recovers"):
+            recover(file, schema, address)
         return
     new = f"{file}.new"
     remove(new)
@@ -43,6 +53,42 @@ def create(file: str, schema: str, name: str, address: str, *others: str) -> Non
     open(f"{file}.started", "w").close()
     os.rename(new, file)
     remove(begins)
+
+
+def recover(file: str, schema: str, address: str) -> None:
+    """Replaces the file by that of a new cluster with the same data. After an interruption it can run again."""
+    new, data, old = f"{file}.new", f"{file}.standalone", f"{file}.before-recovery"
+    for path in (new, data):
+        remove(path)
+    is_empty = subprocess.run(("ovsdb-tool", "db-cid", file), capture_output=True).returncode == NEVER_JOINED
+    if not is_empty:
+        run("ovsdb-tool", "cluster-to-standalone", data, file)
+    run("ovsdb-tool", f"--election-timer={ELECTION}", "create-cluster", new, schema if is_empty else data, address)
+    raise_index(new)
+    shutil.copy(file, old)
+    os.rename(new, file)
+    for path in (data, f"{file}.recovers"):
+        remove(path)
+
+
+def raise_index(file: str) -> None:
+    """Lets a new cluster's log begin after that of each earlier one. The format is in ovsdb(5).
+
+    Until they restart, clients refuse a server with a lower index than they have seen. The time in milliseconds is
+    higher than any number of changes.
+    """
+    offset = time.time_ns() // 10**6
+    with open(file, "r+b") as stream:
+        records = [json.loads(line) for line in stream.read().splitlines()[1::2]]
+        stream.seek(0)
+        stream.truncate()
+        for record in records:
+            raised = {key: value + offset for key, value in record.items() if key.endswith("index")}
+            line = f"{json.dumps(record | raised)}\n".encode()
+            digest = hashlib.sha1(line, usedforsecurity=False).hexdigest()
+            stream.write(f"OVSDB CLUSTER {len(line)} {digest}\n".encode() + line)
+        stream.flush()
+        os.fsync(stream.fileno())
 
 
 def join(file: str, name: str, control: str) -> None:

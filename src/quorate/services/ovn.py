@@ -32,6 +32,8 @@ CA = "/etc/quorate/tls/ca.pem"
 CERTIFICATE = "/etc/quorate/tls/ovn.pem"
 SECRET = "tls-ovn_databases"  # noqa: S105
 CREATE = "/usr/lib/quorate/ovn_database.py"
+UNSYNCHRONISED = "/var/lib/ovn/unsynchronised"
+"""Exists on one host from the start of `quorate recover network` until OVN agrees with Neutron."""
 
 
 @dataclass(frozen=True)
@@ -69,6 +71,11 @@ class Database:
     def begins(self) -> str:
         """Exists only on the host whose server creates the cluster, until that is done."""
         return f"{self.file}.begins"
+
+    @property
+    def recovers(self) -> str:
+        """Lets the server begin a new cluster with its data at its next start."""
+        return f"{self.file}.recovers"
 
 
 NORTHBOUND = Database("nb", "OVN_Northbound", 6641, 6643, Reach.CLUSTER)

@@ -13,8 +13,10 @@ from tests.waiting import await_that
 
 from quorate.cluster.loading import load
 from quorate.credentials.authority import Authority, certificates_of
-from quorate.live.ovn import of_server
+from quorate.errors import Refused
+from quorate.live.ovn import MEMBER, of_server
 from quorate.node import ovn_database
+from quorate.reconcile import ovn_recovery
 from quorate.services import ovn
 from quorate.services.parts import Reach
 
@@ -125,6 +127,63 @@ def test_two_servers_without_data_don_t_outvote_the_third(servers: dict[str, Ser
     for name in ("ctl2", "ctl3"):
         servers[name].start()
     await_that(lambda: reasons() == ["it on ctl1 has no leader", "it on ctl2 has no data", "it on ctl3 has no data"])
+
+
+@pytest.mark.needs("ovn-northd")
+@pytest.mark.parametrize(("lost", "kept"), [(("ctl2", "ctl3"), ["one"]), (tuple(ADDRESSES), [])])
+def test_the_last_copy_begins_a_cluster_that_clients_accept(
+    servers: dict[str, Server], tmp_path: Path, lost: tuple[str, ...], kept: list[str]
+) -> None:
+    def copies() -> ovn_recovery.Copies:
+        return ovn_recovery.copies({DATABASE: {name: server.status() for name, server in servers.items()}})
+
+    def index() -> int:
+        return int(re.findall(r"Log: \[\d+, (\d+)", servers["ctl1"].status())[0])
+
+    (servers["ctl3"].data / "ovnnb_db.db.begins").touch()
+    for step in (Server.start, Server.join):
+        for server in servers.values():
+            step(server)
+    await_that(lambda: nbctl(tmp_path / "tls", "--may-exist", "ls-add", "one").returncode == 0)
+    with pytest.raises(Refused, match="nothing to decide"):
+        copies().choices()
+    await_that(lambda: b'"one"' in (servers["ctl1"].data / "ovnnb_db.db").read_bytes())
+    seen = index()
+    for name in lost:
+        servers[name].kill()
+        (servers[name].data / "ovnnb_db.db").unlink()
+    with pytest.raises(Refused, match="may have newer data"):
+        copies()
+    for name in lost:
+        servers[name].start()
+    await_that(lambda: all(server.status() for server in servers.values()))
+    assert copies().choices() == [name for name in ADDRESSES if name not in lost or not kept]
+
+    (servers["ctl1"].data / "ovnnb_db.db.recovers").touch()
+    servers["ctl1"].kill()
+    servers["ctl1"].start()
+
+    def have_joined() -> bool:
+        statuses = {name: server.status() for name, server in servers.items()}
+        strangers = [servers[name] for name in ovn_recovery.of_old_cluster(statuses, "ctl1")]
+        for step in (Server.kill, Server.start):
+            for server in strangers:
+                step(server)
+        return all(MEMBER in status for status in statuses.values())
+
+    await_that(have_joined)
+    for name in lost:
+        servers[name].join()
+    assert not copies().lost
+    assert index() > seen + 10**9
+    assert nbctl(tmp_path / "tls", "--bare", "--columns=name", "find", "Logical_Switch").stdout.split() == kept
+
+
+def test_a_server_keeps_its_copy_after_a_failed_election() -> None:
+    """The status is that of Debian 13."""
+    statuses = dict.fromkeys(ADDRESSES, "\nStatus: joining cluster\n")
+    statuses["ctl2"] = "\nStatus: disconnected from the cluster (election timeout)\n"
+    assert ovn_recovery.copies({DATABASE: statuses}).choices() == ["ctl2"]
 
 
 def test_only_the_southbound_database_is_open_to_hypervisors() -> None:
