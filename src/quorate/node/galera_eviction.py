@@ -74,12 +74,14 @@ class Timeout:
         """Sets the configured value again, which `gmcast.peer_timeout` always has."""
         if not self.may_be_short:
             return
-        with contextlib.suppress(OSError):  # the next call tries again
+        try:
             with contextlib.suppress(*NO_SERVER), self._connection() as server:
                 usual = server.galera_seconds("gmcast.peer_timeout")
                 if server.galera_seconds("evs.suspect_timeout") < usual:
                     _set(server, usual)
             self.may_be_short = False
+        except OSError as error:
+            _log(f"can't restore Galera's time-out, and will try again: {error}")
 
     def _connection(self) -> "contextlib.closing[sql_socket.Connection]":
         return contextlib.closing(sql_socket.Connection(self.path, "root"))
