@@ -31,7 +31,7 @@ from quorate.live.reading import ALL_STOPPED, read
 from quorate.live.state import NodeState, State
 from quorate.node.galera_start import DIVERGED
 from quorate.progress import Say
-from quorate.services import galera_members, messaging
+from quorate.services import galera, galera_members, messaging
 
 CHOICES = "`quorate recover database` shows what each choice loses."
 TIMEOUT = 180.0
@@ -163,13 +163,18 @@ def _sockets(design: Design, state: State) -> Iterator[str]:
 
 
 def _servers(design: Design, state: State) -> Iterator[str]:
-    """Galera servers that run or start, and can't execute statements yet."""
-    hosts = state.started(design.services["database"].active_resource) if state.servers else ()
-    for host in hosts:
+    """Galera servers that are started for Pacemaker, and aren't known to execute statements."""
+    service = design.services.get("database")
+    for host in state.started(service.active_resource) if service and service.servers else ():
         server = state.servers.get(host)
-        if server is None or server.healthy:
+        if not state.nodes[host].reachable or (server and server.healthy):
             continue
-        if server.unknown:
+        if server is None:
+            yield (
+                f"MariaDB on {host} has an unknown state, so HAProxy sends it no clients. "
+                f"If that lasts, `journalctl -u {galera.STATE_UNIT}` there shows why."
+            )
+        elif server.unknown:
             names = " and ".join(server.unknown)
             yield f"MariaDB on {host} waits for {names}, where newer data may be. If that is lost for good: {CHOICES}"
         elif server.waits == DIVERGED:

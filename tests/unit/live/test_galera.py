@@ -59,6 +59,14 @@ def test_a_server_without_all_data_is_reported(design: Design, server: GaleraSta
     assert [line.endswith(complaint) for line in found] == [True] if complaint else not found
 
 
+@pytest.mark.parametrize("others", [{}, {"ctl1": SYNCED, "ctl3": SYNCED}])
+def test_a_started_server_without_a_state_isn_t_ready(design: Design, others: dict[str, GaleraState]) -> None:
+    """`galera-state` restarts when a server has ended, and Pacemaker notices that end only seconds later."""
+    assert any(
+        line.startswith("MariaDB on ctl2 has an unknown state") for line in unmet(design, state(design, {}, others))
+    )
+
+
 @pytest.mark.parametrize(
     ("members", "is_member"),
     [((3, 3), True), ((2, 3), True), ((2, 2), False), ((2,), True), ((1,), False), ((), None)],
