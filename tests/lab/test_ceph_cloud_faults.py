@@ -9,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from quorate.drill.server.first import HOST
-from quorate.services import front, ovn
+from quorate.lab import Lab
+from quorate.services import front, ovn, rabbitmq
 
 from .conftest import QUORATE, Site, await_that
 from .test_5_total_loss import openstack
@@ -124,6 +125,26 @@ def test_ovn_continues_with_its_last_copy(reference: Site) -> None:
     openstack(reference, "network", "delete", "late")
     openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")  # needs all clients of OVN
     assert first(reference)["status"] == "ACTIVE"
+
+
+@pytest.mark.timeout(3600)
+def test_the_cloud_continues_after_two_controllers_have_lost_their_disks(reference: Site) -> None:
+    reference.await_ready()
+    assert "nothing to decide" in reference.quorate("recover", "messaging", status=1).stderr
+    before = first(reference)
+    for machine in map(Lab(reference.state / "lab").machine, CONTROLLERS[1:]):
+        machine.power_off()
+        machine.erase()
+    reference.quorate("lab", "up")
+    reference.quorate("apply", status=1)
+    for service in ("messaging", "network"):
+        assert f"quorate recover {service}" in str(reference.json("status", status=1)["missing"])
+        reference.quorate("recover", service, "--from", "ctl1", "--yes")
+    assert ".before-recovery-" in reference.on("ctl1", "ls", "--all", rabbitmq.DATA)
+    reference.quorate("apply")
+    reference.await_ready()
+    openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
+    assert first(reference)[HOST] != before[HOST]
 
 
 def test_a_console_of_a_dead_compute_node_is_refused(reference: Site) -> None:

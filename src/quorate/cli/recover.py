@@ -18,7 +18,8 @@ from quorate.live import State, galera_copies, read
 from quorate.live.copies import moment
 from quorate.live.ovn import server_hosts
 from quorate.progress import Say
-from quorate.reconcile import ovn_recovery
+from quorate.reconcile import broker_recovery, ovn_recovery
+from quorate.services import messaging
 from quorate.services.parts import ServiceDesign, Volume
 from quorate.services.replicated_filesystem import filesystem_id
 
@@ -56,16 +57,18 @@ def recover(
         print("Nothing was changed.")
         return
 
+    how = f"empty queues on {node}" if isinstance(copies, _OfBrokers) else f"the copy of {node}"
+
     async def carry_out() -> None:
-        with progress().phase(f"Continue {service} with the copy of {node}") as say:
+        with progress().phase(f"Continue {service} with {how}") as say:
             await copies.keep(node, say)
 
     with only_one(site):
         print("\n".join(asyncio.run(copies.consequences(node))))
         if not yes:
-            typer.confirm(f"Continue with the copy of {node}?", abort=True)
+            typer.confirm(f"Continue with {how}?", abort=True)
         asyncio.run(carry_out())
-    where = f" on {node}" if isinstance(copies, _OfVolume) else f", with the data of {node}"
+    where = {_OfVolume: f" on {node}", _OfBrokers: ""}.get(type(copies), f", with the data of {node}")
     print(f"{service} is active{where}.")
 
 
@@ -157,6 +160,32 @@ class _OfOvn:
             return await ovn_recovery.examine(hosts, self.site.design)
 
 
+@dataclass(frozen=True)
+class _OfBrokers:
+    """The data of a RabbitMQ cluster's brokers."""
+
+    site: Site
+
+    async def choices(self) -> dict[str, list[str]]:
+        copies = await self._examine()
+        return {node: list(copies.consequences(node)) for node in copies.choices()}
+
+    async def consequences(self, node: str) -> list[str]:
+        return list((await self._examine()).consequences(node))
+
+    async def keep(self, node: str, say: Say) -> None:
+        await self.consequences(node)  # again, after the question
+        async with self.site.hosts() as hosts:
+            await broker_recovery.begin(hosts, self.site.design, node, say)
+
+    async def _examine(self) -> broker_recovery.Copies:
+        async with self.site.hosts() as hosts:
+            return broker_recovery.copies(self.site.design, await read(hosts, self.site.design))
+
+
+_Copies = _OfVolume | _OfGalera | _OfOvn | _OfBrokers
+
+
 def consequences(service: str, decision: Decision) -> list[str]:
     """What is lost, and what happens, as lines of text."""
     keep, other, since = decision.keep, decision.other, moment(decision.since)
@@ -186,10 +215,10 @@ def _size(changed: int | None) -> str:
     return "an unknown amount was" if changed is None else f"up to {changed / 1024**2:.1f} MiB were"
 
 
-def _copies(site: Site, service: str, node: str | None) -> _OfVolume | _OfGalera | _OfOvn:
+def _copies(site: Site, service: str, node: str | None) -> _Copies:
     """The service's kind of copies. Raises InputError."""
     volumes = {each.name: each for each in site.design.volumes}
-    known: dict[str, tuple[_OfVolume | _OfGalera | _OfOvn, tuple[str, ...]]] = {}
+    known: dict[str, tuple[_Copies, tuple[str, ...]]] = {}
     for name, each in site.design.services.items():
         if each.volume:
             known[name] = _OfVolume(site, name, volumes[each.volume]), volumes[each.volume].hosts
@@ -197,9 +226,11 @@ def _copies(site: Site, service: str, node: str | None) -> _OfVolume | _OfGalera
             known[name] = _OfGalera(site, each), tuple(each.servers)
         elif name == "network":
             known[name] = _OfOvn(site), server_hosts(site.design)
+        elif name == messaging.NAME:
+            known[name] = _OfBrokers(site), each.hosts
     if service not in known:
         todo = f"name one of: {', '.join(known)}" if known else "no service of this cluster has one"
-        raise InputError(f"`{service}` is no service with a replicated volume", where=str(site.path), todo=todo)
+        raise InputError(f"`{service}` is no service with replicated data", where=str(site.path), todo=todo)
     copies, nodes = known[service]
     if node is not None and node not in nodes:
         todo = f"name one of: {', '.join(nodes)}"

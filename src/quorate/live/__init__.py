@@ -8,6 +8,7 @@ galera_copies
              the copies of a Galera cluster that waits for such a choice
 placement    the resources that don't run as designed
 replicas     the volumes that lack redundancy
+brokers      RabbitMQ's brokers that lack data, accept no clients, or form separate clusters
 ovn          OVN's servers that wait for others, and chassis without a connection
 backups      scheduled backups that are missing, old or have failed
 settling     waiting until the cluster is ready again after a fault or a change

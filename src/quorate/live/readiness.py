@@ -10,6 +10,7 @@ A cluster is ready if it survives any single failure. That needs:
 - a socket at the address and port of each service that runs on one node
 - no OpenStack service that is still starting
 - all data on each server of a Galera cluster, and the vote of its arbitrator
+- one cluster of brokers, each of which accepts clients
 - no ban that isn't part of the design, and nothing disabled, such as fencing
 
 One cause gives one sentence. Without power, a node also lacks its links, its instances of each service and its side of
@@ -25,13 +26,13 @@ from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.hosts.waiting import Patience, pause
-from quorate.live import copies, replicas
+from quorate.live import brokers, copies, replicas
 from quorate.live.placement import kept_stopped, misplaced, torn
 from quorate.live.reading import ALL_STOPPED, read
 from quorate.live.state import NodeState, State
 from quorate.node.galera_start import DIVERGED
 from quorate.progress import Say
-from quorate.services import galera, galera_members, messaging
+from quorate.services import galera, galera_members
 
 CHOICES = "`quorate recover database` shows what each choice loses."
 TIMEOUT = 180.0
@@ -72,7 +73,7 @@ def faults(design: Design, state: State) -> list[str]:
         *(f"{unit} is still starting on {host}." for host, units in state.starting.items() for unit in units),
         *_servers(design, state),
         *_arbitrator(design, state),
-        *_brokers(design, state),
+        *brokers.wrong(design, state),
         *(f"A failed action: {action}." for action in shown),
         *(f"{sentence}." for sentence in (*replicas.unexplained_bans(design, state, absent), *withheld)),
     ]
@@ -194,20 +195,6 @@ def _arbitrator(design: Design, state: State) -> Iterator[str]:
         yield (
             f"The database's arbitrator on {host} isn't connected, so the failure of one server stops the other. "
             f"`journalctl -u {galera_members.UNIT}` there shows why."
-        )
-
-
-def _brokers(design: Design, state: State) -> Iterator[str]:
-    """Separate clusters of brokers. Clients of one can't get messages from the queues of another."""
-    started = state.started(design.services[messaging.NAME].active_resource) if state.brokers else ()
-    clusters = sorted({members for host, members in state.brokers.items() if host in started}, key=len)
-    if len(clusters) > 1:
-        smallest, largest = clusters[0][0], clusters[-1][0]
-        join = f"`rabbitmqctl stop_app`, `rabbitmqctl join_cluster rabbit@{largest}`, `rabbitmqctl start_app`"
-        members = " | ".join(map(", ".join, clusters))
-        yield (
-            f"RabbitMQ is split into {len(clusters)} clusters with separate queues: {members}. "
-            f"If the messages on {smallest} aren't needed, run there: {join}."
         )
 
 

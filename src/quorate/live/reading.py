@@ -8,7 +8,7 @@ from quorate.hosts import Hosts, pacemaker
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
 from quorate.hosts.pacemaker import ClusterStatus, Member
-from quorate.live import backups
+from quorate.live import backups, brokers
 from quorate.live.copies import lone_writers
 from quorate.live.state import NodeState, Replica, ResourceState, State
 from quorate.services import database, messaging
@@ -26,19 +26,19 @@ CLUSTER_TOOLS = pacemaker.STATUS | Request(cluster=frozenset({"links"}))
 
 def requests(design: Design) -> dict[str, Request]:
     """The facts that are needed for a `State`, by host."""
-    brokers, routed = messaging.peers(design.services), _routed(design)
+    of_broker, routed = brokers.requests(design), _routed(design)
     single = {
         name: {unit: service.socket for unit, service in design.single_services.items() if name in service.hosts}
         for name in design.hosts
     }
     return {
         name: CLUSTER_TOOLS
+        | of_broker.get(name, Request())
         | Request(
             units=frozenset(
                 {*_systemd_units(name, design), *_workers(name, design), *_apis(name, design), *single[name]}
             ),
             listeners=frozenset(single[name].values()),
-            broker=brokers.get(name, ""),
             galera=routed.servers.get(name, "") if routed else "",
             router=routed.socket if routed else "",
             texts=backups.results(design, name),
@@ -93,6 +93,7 @@ def interpret(answers: Mapping[str, HostState | HostError], design: Design) -> S
         promotable=_promotable(known),
         not_listening=_not_listening(states, active, design),
         brokers={name: answer.members for name, answer in states.items() if answer.members},
+        broker_states=brokers.interpret(states, design),
         backups=backups.read(texts, RESULT),
         changes=backups.read(texts, LOGS_RESULT),
         verifications=backups.read(texts, VERIFIED_RESULT),

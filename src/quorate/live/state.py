@@ -76,6 +76,18 @@ class Backups:
 
 
 @dataclass(frozen=True)
+class Broker:
+    """A broker of a RabbitMQ cluster."""
+
+    listens: bool
+    """It accepts clients."""
+    has_data: bool
+    """It has created or joined a cluster."""
+    begins: bool = False
+    """It is chosen to create the cluster, and hasn't done so yet."""
+
+
+@dataclass(frozen=True)
 class State:
     """The whole cluster at one moment, combined from all nodes that answered."""
 
@@ -129,6 +141,8 @@ class State:
     """By host of the database: its last attempt to verify a scheduled backup."""
     image_copies: Mapping[str, Backups] = field(default_factory=dict)
     """By host of the images: its last attempt to copy new ones to the backups."""
+    broker_states: Mapping[str, Broker] = field(default_factory=dict)
+    """By host: its broker in a RabbitMQ cluster. Without hosts that don't answer."""
 
     def has_arbitrator(self) -> bool | None:
         """Whether a Galera cluster has more members than healthy servers. None if no server can tell."""

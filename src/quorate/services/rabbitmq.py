@@ -20,6 +20,8 @@ MARK = f"{DATA}/cluster"
 """The file with the name of the cluster that the broker's data belongs to. Written before the first start."""
 BEGINS = f"{DATA}/.begins"
 """Exists only on the host whose broker creates the cluster, until that is done."""
+FIRST_START = f"{DATA}/.first-start"
+"""Exists until a broker without data has created or joined the cluster."""
 PEERS = f"{DATA}/.peers.config"
 """The peers of a broker's first start. RabbitMQ reads this file, if it exists, after its other configuration."""
 COOKIE = "/var/lib/rabbitmq/.erlang.cookie"
@@ -106,6 +108,11 @@ def data_owner(mark: str | None, features: str | None) -> str | None:
     if mark is not None:
         return mark.strip()
     return "a cluster that Quorate didn't make" if features is not None else None
+
+
+def folder(host: str) -> str:
+    """The queues and metadata of a cluster's broker. Without this folder, it looks for a cluster to join."""
+    return f"{DATA}/rabbit@{host}"
 
 
 def features_path(messaging: Messaging, host: str) -> str:
