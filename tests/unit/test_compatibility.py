@@ -16,11 +16,12 @@ from typer.main import get_command
 from quorate.cli.main import commands, main
 from quorate.cluster.loading import load
 from quorate.credentials.secrets import Secrets
-from quorate.design import work_out
+from quorate.design import cib, work_out
 from quorate.drill.faults import FAULTS
 from quorate.drill.run import saved
 from quorate.moved import MOVED
 from quorate.proof.findings import all_rules
+from quorate.proof.services import Service
 
 RELEASED = Path(__file__).with_name("released")
 MODULES = (RELEASED / "modules.txt").read_text().split()
@@ -97,3 +98,10 @@ def test_a_saved_drill_can_be_read(site):
     drill = saved.read(folder)
     assert (drill.fault, drill.on, drill.target, drill.nodes) == ("kill", "active:database", "ctl1:database", ("ctl1",))
     assert work_out(saved.read_cluster(folder)) == work_out(load(site.read_bytes(), str(site)))
+
+
+def test_renamed_functions_and_arguments_keep_their_old_names():
+    assert cib.first is cib.initial
+    old = Service("identity", ("keystone",), stands_on=("database",))
+    assert old == Service("identity", ("keystone",), depends_on=("database",))
+    assert old.stands_on == ("database",)

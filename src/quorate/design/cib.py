@@ -102,6 +102,10 @@ def initial(design: Design, pacemaker: Iterable[str] = ()) -> Element:
     return merge(_xml("cib", version, sections), design)
 
 
+first = initial
+"""Its name in an earlier release."""
+
+
 def owned(cib: Element) -> frozenset[str]:
     """The ids of the elements that Quorate has declared in this CIB."""
     return frozenset(str(ref.get("id")) for ref in cib.iterfind(f"configuration/tags/tag[@id='{TAG}']/obj_ref"))

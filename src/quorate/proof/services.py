@@ -14,14 +14,29 @@ WATCHES = ("ocf:quorate:links", "ocf:pacemaker:ping", "ocf:heartbeat:ethmonitor"
 """Agents that aren't part of a service: they report the state of links to Pacemaker."""
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, init=False)
 class Service:
     """A service with its primitives, in start order if known."""
 
     name: str
     primitives: tuple[str, ...]
-    depends_on: tuple[str, ...] = ()
+    depends_on: tuple[str, ...]
     """Other services on which it depends."""
+
+    def __init__(
+        self,
+        name: str,
+        primitives: tuple[str, ...],
+        depends_on: tuple[str, ...] = (),
+        *,
+        stands_on: tuple[str, ...] = (),
+    ) -> None:
+        vars(self).update(name=name, primitives=primitives, depends_on=depends_on or stands_on)
+
+    @property
+    def stands_on(self) -> tuple[str, ...]:
+        """The name of `depends_on` in an earlier release."""
+        return self.depends_on
 
 
 def of_design(design: Design, pacemaker: Pacemaker) -> tuple[Service, ...]:
