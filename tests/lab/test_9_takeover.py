@@ -20,6 +20,8 @@ from .writing import create_table, rows, writing
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
 RELEASED, WITH_GALERA = "e982210", "87c00af0"
+NEW_UNITS = "quorate-"
+"""`status` reports the units that an earlier release lacks."""
 REPOSITORY = Path(__file__).parents[2]
 POLLING = Path(__file__).parent / "polling.py"
 CLIENTS = ("database=sql:10.20.0.20:3306", "identity=https:10.20.0.21:5000", "image=https:10.20.0.21:9292")
@@ -40,12 +42,12 @@ def released(tmp_path: Path) -> Iterator[Site]:
     old = release(RELEASED, tmp_path)
     for site in lab(tmp_path / "lab.yaml", EXAMPLES / "lab.yaml"):
         subprocess.run([QUORATE, "apply", "--file", site.file], env=old, check=True)
-        site.on(_database(site), "mariadb", "-e", "CREATE DATABASE kept; CREATE TABLE kept.row SELECT 42 AS answer")
+        active = site.await_ready(but=NEW_UNITS)["active"]["database"]
+        site.on(active, "mariadb", "-e", "CREATE DATABASE kept; CREATE TABLE kept.row SELECT 42 AS answer")
         yield site
 
 
 def test_it_is_taken_over_without_an_outage(released: Site) -> None:
-    released.await_ready()
     polling = [QUORATE, "lab", "run", "--file", released.file, "--", sys.executable, POLLING, *CLIENTS]
     with subprocess.Popen(polling, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as clients:
         try:
@@ -55,7 +57,8 @@ def test_it_is_taken_over_without_an_outage(released: Site) -> None:
     print(f"longest time without an answer: {longest}; notices: {applied['notices']}")
     assert applied["changed"]
     assert max(longest.values()) < 5, "a single slow answer on a busy machine, but no restart of the database"
-    assert released.on(_database(released), "mariadb", "-N", "-e", "SELECT answer FROM kept.row").strip() == "42"
+    active = released.await_ready()["active"]["database"]
+    assert released.on(active, "mariadb", "-N", "-e", "SELECT answer FROM kept.row").strip() == "42"
     assert released.json("apply")["changed"] is False
 
 
@@ -86,7 +89,3 @@ def test_a_galera_cluster_and_its_backups_are_taken_over(tmp_path: Path) -> None
         site.quorate("apply")
         site.quorate("restore", "--at", "latest", "--yes")
         assert site.sql("ctl2", "SELECT n FROM kept.row").split() == ["1", "2"]
-
-
-def _database(site: Site) -> str:
-    return str(site.await_ready()["active"]["database"])
