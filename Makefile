@@ -1,4 +1,4 @@
-.PHONY: cloud demo test test-long check unit setup down
+.PHONY: cloud demo test test-long check manual unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
@@ -15,11 +15,15 @@ demo:
 test: check unit
 	.venv/bin/pytest tests/lab
 
-check: setup
+check: manual
 	.venv/bin/ruff check
 	.venv/bin/ruff format --check
 	.venv/bin/mypy
 	.venv/bin/lint-imports
+
+# The manual as HTML, in build/manual. A broken link fails it.
+manual: setup
+	.venv/bin/mkdocs build
 
 # What is too long for CI: the stock client through every failure, drills without a lab, more drills, passwords. Root, several hours.
 test-long: setup

@@ -1,4 +1,4 @@
-"""The table of ports in docs/operating.md."""
+"""The table of ports in docs/ports.md."""
 
 import re
 from dataclasses import dataclass
@@ -6,7 +6,7 @@ from pathlib import Path
 
 from quorate.services.parts import Listener, Reach
 
-PAGE = Path(__file__).parents[1] / "docs/operating.md"
+PAGE = Path(__file__).parents[1] / "docs/ports.md"
 REACHES = {
     "everywhere": Reach.CLIENTS,
     "its network": Reach.NETWORK,
@@ -30,9 +30,8 @@ class Port:
 
 def documented() -> dict[Port, str]:
     """All ports of the table, with their encryption."""
-    section = PAGE.read_text().partition("\n## Ports\n")[2].partition("\n## ")[0]
     found = {}
-    for row in re.findall(r"^\| (\d.*) \|$", section, re.MULTILINE):
+    for row in re.findall(r"^\| (\d.*) \|$", PAGE.read_text(), re.MULTILINE):
         ports, _, process, user, reach, encryption = (cell.strip(" `") for cell in row.split("|"))
         for port in ports.split(", "):
             number, _, protocol = port.partition("/")

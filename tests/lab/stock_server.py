@@ -1,4 +1,4 @@
-"""Creates a server with the commands of docs/operating.md, and connects to it; a program for the lab's network.
+"""Creates a server with the commands of docs/external-networks.md, and connects to it; a program for the lab.
 
     stock_server.py [--volume]
 
