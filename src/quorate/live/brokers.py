@@ -44,9 +44,7 @@ def lack_a_majority(design: Design, state: State) -> bool:
 
 def wrong(design: Design, state: State) -> Iterator[str]:
     """The unmet conditions, each a sentence."""
-    if not (started := state.started(messaging.BROKER) if _sockets(design) else ()):
-        return
-    brokers = state.broker_states
+    started, brokers = state.started(messaging.BROKER), state.broker_states
     if lack_a_majority(design, state) and not any(each.begins for each in brokers.values()):
         empty = " and ".join(host for host, each in brokers.items() if not each.has_data)
         yield (

@@ -7,13 +7,12 @@ configuration. RabbitMQ can force a last copy to continue alone, but may then le
 
 import asyncio
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 
 from quorate.design.model import Design
 from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts
-from quorate.hosts.idle import wait_until_idle
 from quorate.live import State, brokers, read
 from quorate.live.state import Broker
 from quorate.progress import Say
@@ -77,24 +76,34 @@ async def begin(hosts: Hosts, design: Design, node: str, say: Say) -> None:
     say("stopping the brokers")
     for name in names:
         await chosen.run("crm_resource", "--ban", *clone, "--node", name, "--lifetime", BAN_LIFETIME)
-    await wait_until_idle(chosen, LIMIT)
+    await _until(hosts, design, "stop", _are_stopped)
     aside = ASIDE + time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
     for name in names:
         await _set_aside(await hosts.host(name), aside)
     await chosen.put(rabbitmq.BEGINS, b"")
     await chosen.run("crm_resource", "--clear", *clone)
-    await chosen.run("crm_resource", "--cleanup", *clone)  # a broker without a majority fails every five minutes
+    await chosen.run("crm_resource", "--cleanup", *clone)  # without a majority, the last start has failed
     say(f"waiting until the others have joined {node}")
+    await _until(hosts, design, "run", lambda state: sum(b.listens for b in state.broker_states.values()) == len(names))
+
+
+async def _until(hosts: Hosts, design: Design, verb: str, is_done: Callable[[State], bool]) -> None:
+    """Pacemaker itself may never be idle: without brokers or OVN, other services try to start again and again."""
     try:
         async with asyncio.timeout(LIMIT):
             while True:
-                if sum(each.listens for each in (await read(hosts, design)).broker_states.values()) == len(names):
+                if is_done(await read(hosts, design)):
                     return
                 await asyncio.sleep(1)
     except TimeoutError:
         raise HostError(
-            f"not all brokers run after {LIMIT:g} s", where=node, todo="`quorate status` shows what is missing."
+            f"the brokers don't all {verb} within {LIMIT:g} s",
+            todo="`quorate status` shows the reason. Afterwards, run the same command again.",
         ) from None
+
+
+def _are_stopped(state: State) -> bool:
+    return state.dc is not None and not any(each.node for each in state.resources if each.id == messaging.BROKER)
 
 
 async def _set_aside(host: Host, aside: str) -> None:
@@ -102,9 +111,9 @@ async def _set_aside(host: Host, aside: str) -> None:
     state = await host.run("systemctl", "show", "--property=ActiveState", "--value", rabbitmq.UNIT)
     if state.stdout.strip() not in ("inactive", "failed"):
         raise Refused(
-            "Pacemaker hasn't stopped the broker",
+            "the broker runs, although Pacemaker has stopped it",
             where=host.name,
-            todo="End the maintenance that `quorate status` shows, and run the same command again.",
+            todo=f"Run `systemctl stop {rabbitmq.UNIT}` there, and then the same command again.",
         )
     if not (await host.run("test", "-e", rabbitmq.folder(host.name), check=False)).status:
         await host.run("mv", "--no-target-directory", rabbitmq.folder(host.name), aside)
