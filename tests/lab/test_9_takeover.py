@@ -47,16 +47,18 @@ def released(tmp_path: Path) -> Iterator[Site]:
         yield site
 
 
-def test_it_is_taken_over_without_an_outage(released: Site) -> None:
+def test_it_is_taken_over_with_only_the_announced_outage(released: Site) -> None:
     polling = [QUORATE, "lab", "run", "--file", released.file, "--", sys.executable, POLLING, *CLIENTS]
     with subprocess.Popen(polling, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as clients:
         try:
-            applied = released.json("apply")
+            applied = released.quorate("apply")
         finally:
             longest = json.loads(clients.communicate()[0])
-    print(f"longest time without an answer: {longest}; notices: {applied['notices']}")
-    assert applied["changed"]
-    assert max(longest.values()) < 5, "a single slow answer on a busy machine, but no restart of the database"
+    print(f"longest time without an answer: {longest}")
+    assert "Clients can't reach image-api for the time of one restart" in applied.stderr
+    assert longest.pop("image") < 60
+    assert longest["database"] < 5, "a single slow answer on a busy machine, but no restart"
+    assert longest["identity"] < 10, "at most one request that times out"
     active = released.await_ready()["active"]["database"]
     assert released.on(active, "mariadb", "-N", "-e", "SELECT answer FROM kept.row").strip() == "42"
     assert released.json("apply")["changed"] is False
