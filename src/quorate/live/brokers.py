@@ -39,7 +39,7 @@ def lack_a_majority(design: Design, state: State) -> bool:
     """Whether no broker runs, and too few have data to ever continue. A host without an answer may have data."""
     brokers = state.broker_states.values()
     empty = sum(not each.has_data for each in brokers)
-    return bool(empty) and 2 * empty >= len(_sockets(design)) and not any(each.listens for each in brokers)
+    return 0 < len(_sockets(design)) <= 2 * empty and not any(each.listens for each in brokers)
 
 
 def wrong(design: Design, state: State) -> Iterator[str]:

@@ -1,8 +1,8 @@
 """Begins a new RabbitMQ cluster after a majority of the brokers has lost its data. Raft alone would wait for ever.
 
 The new cluster is empty. OpenStack's services declare their queues again, and the account comes from the brokers'
-configuration. RabbitMQ can force a last copy to continue alone, but may then leave queues without a leader
-(rabbitmq-server pull requests 12427 and 15729).
+configuration. RabbitMQ can also force a last copy to continue alone, but only through internal functions that its
+maintainers reserve for disasters (rabbitmq-server pull request 8322).
 """
 
 import asyncio
@@ -88,7 +88,7 @@ async def begin(hosts: Hosts, design: Design, node: str, say: Say) -> None:
 
 
 async def _until(hosts: Hosts, design: Design, verb: str, is_done: Callable[[State], bool]) -> None:
-    """Pacemaker itself may never be idle: without brokers or OVN, other services try to start again and again."""
+    """Polls the state. Pacemaker may never be idle: without brokers or OVN, other services keep trying to start."""
     try:
         async with asyncio.timeout(LIMIT):
             while True:
