@@ -19,11 +19,11 @@ from backup import LIMIT, STEADY, Period, show, within
 from tests import mariadb
 from tests.ports import free_port
 
+from quorate import node
 from quorate.cluster.loading import load
 from quorate.credentials import age
 from quorate.drill.clients import probing
 from quorate.drill.probes import sql
-from quorate.node import source
 from quorate.services import database
 
 FILE = b"cluster: lab\nnodes: [a, b, c]\nservices: {database: {backup: {to: /srv/backup}}}\n"
@@ -44,7 +44,7 @@ def options() -> list[str]:
 async def back_up(socket: Path) -> None:
     """Makes a backup, as a node does."""
     request = {"socket": str(socket), "key": age.public(age.new()), "patience": 60}
-    program = (sys.executable, "-I", "-c", source("backup"))
+    program = (sys.executable, "-I", "-c", node.program("backups/backup"))
     pipe = subprocess.PIPE
     running = await asyncio.create_subprocess_exec(*program, stdin=pipe, stdout=subprocess.DEVNULL, stderr=pipe)
     _, messages = await running.communicate(json.dumps(request).encode() + b"\n")

@@ -9,8 +9,7 @@ import pytest
 from quorate.drill.faults import overlap
 from quorate.lab import Lab
 from quorate.lab.container import HIERARCHIES
-from quorate.services import front
-from quorate.services.galera import START
+from quorate.services import front, node_programs
 
 from .conftest import EXAMPLES, Site, await_that, lab
 from .test_5_galera import assert_deleted_data_comes_back, evictions
@@ -157,9 +156,10 @@ def test_the_writer_loses_its_power_during_work(galera: Site, work: str) -> None
 @pytest.mark.long
 def test_a_drill_finds_a_server_that_takes_an_erased_position_for_an_old_one(galera: Site) -> None:
     make_ready(galera)
+    [start] = (file.path for file in node_programs.package() if file.path.endswith("galera/start.py"))
     right, wrong = 'return recovered() | {"interrupted": True}', 'return {"cluster": "", "change": NEVER_STARTED}'
     for node in NODES:
-        galera.on(node, "sed", "--in-place", f"s/{right}/{wrong}/", START)
+        galera.on(node, "sed", "--in-place", f"s/{right}/{wrong}/", start)
     try:
         assert galera.json("drill", *WORST, status=1)["lost"] > 0
     finally:

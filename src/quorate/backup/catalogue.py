@@ -16,7 +16,7 @@ from datetime import UTC, datetime
 
 from quorate.backup.signed import ANOTHER, Unusable, seal, unseal
 from quorate.backup.targets import Target
-from quorate.node.changes import Position, plain
+from quorate.node.backups.changes import Position, plain
 
 __all__ = ["Backup", "Position", "Unusable", "before", "describe", "latest", "moment", "names", "new_name", "read"]
 
@@ -50,7 +50,7 @@ class Backup:
     position: Position | None = None
     """Its last commit. None if the server wrote no binary logs."""
     installations: tuple[int, ...] = ()
-    """Its own, then those that were restored into it (`node/installations.py`). Earlier releases named none."""
+    """Its own, then those that were restored into it (`node/backups/installations.py`). Earlier releases named none."""
 
     @property
     def path(self) -> str:

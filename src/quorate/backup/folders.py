@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from quorate.backup.targets import INCOMPLETE, PATIENCE, PIECE, Stalled, Target, TargetFailed
-from quorate.node.rclone import PARTIAL
+from quorate.node.backups.rclone import PARTIAL
 
 T = TypeVar("T")
 

@@ -2,7 +2,7 @@
 
 An image doesn't change, so a target has each one once: `CLUSTER.images/ID.TIME.COPY.age`, with the time of its file.
 Each backup has a signed list of the images at its time, `images.json`. A schedule adds one of its own, with the
-images until the next backup (`quorate.node.scheduled_images`).
+images until the next backup (`quorate.node.backups.scheduled_images`).
 
 Every copy has a name of its own. So a file that no list has is never used again, and can be deleted (`prune`).
 """
@@ -27,7 +27,7 @@ from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.hosts.streams import stream
-from quorate.node.images import LIST, LONGEST_BACKUP, SCHEDULED_LIST, SUFFIX, file_name, newest
+from quorate.node.backups.images import LIST, LONGEST_BACKUP, SCHEDULED_LIST, SUFFIX, file_name, newest
 from quorate.progress import Say
 
 PATIENCE = 600.0
@@ -67,7 +67,7 @@ class Store:
 
     async def _ask(self, action: str) -> Any:
         with explained(self.host):
-            return await self.host.python(node.source("images"), self.request(action))
+            return await self.host.python(node.program("backups/images"), self.request(action))
 
     def request(self, action: str, **details: object) -> dict[str, object]:
         """A request for the program on the node."""
@@ -172,7 +172,7 @@ async def restore(store: Store, target: Target, cluster: str, name: str, image: 
     file = Handover(key, own)
     damaged = Unusable("this image is missing or damaged", where=str(target.folder / path), means="It wasn't restored.")
     hash_ = hashlib.sha256()
-    async with stream(store.host, node.source("images"), request, PATIENCE) as running:
+    async with stream(store.host, node.program("backups/images"), request, PATIENCE) as running:
         last = b""
         try:
             # The last piece is sent only if the checksum is right. Without it, the node discards the image.
@@ -200,7 +200,7 @@ async def _copy(store: Store, target: Target, cluster: str, name: str, time: int
     try:
         async with (
             target.writing(path) as file,
-            stream(store.host, node.source("images"), request, PATIENCE) as running,
+            stream(store.host, node.program("backups/images"), request, PATIENCE) as running,
         ):
             while piece := await running.read():
                 await file.write(piece)

@@ -4,14 +4,15 @@ The target has them in the folder of a backup: the changes from this backup unti
 they are deleted together with the backup without which they are useless. `logs.json` lists the parts. It is written
 last, so a part that it doesn't list is incomplete, or superseded.
 
-With a schedule, the nodes copy the changes (`node/scheduled_logs.py`), also those after a backup that an operator has
-made. They continue only a list with a signature that they can check. So both sign it with the key of the schedule.
+With a schedule, the nodes copy the changes (`node/backups/scheduled_logs.py`), also those after a backup that an
+operator has made. They continue only a list with a signature that they can check. So both sign it with the key of the
+schedule.
 
 A log is known by its name and the time at which it was begun. Another server, or one that was set up again, uses the
 same names.
 
 In a Galera cluster each server has logs of its own, with the same changes. Marks tell where those of another one
-continue (`node/marks.py`).
+continue (`node/backups/marks.py`).
 """
 
 import dataclasses
@@ -30,10 +31,10 @@ from quorate.credentials import age
 from quorate.errors import HostError
 from quorate.hosts.ssh import Host
 from quorate.hosts.streams import stream
-from quorate.node.changes import INDEX, Log, Part, Position, missing, plain, since
-from quorate.node.rclone import PARTIAL
+from quorate.node.backups.changes import INDEX, Log, Part, Position, missing, plain, since
+from quorate.node.backups.rclone import PARTIAL
 
-PROGRAM = node.program("logs", "binary_log", "marks", "backup", "installations")
+PROGRAM = node.program("backups/logs")
 STALLED = 300.0
 """Seconds without data from the server."""
 
@@ -54,7 +55,7 @@ class Running:
     has_marks: bool = False
     """Whether the server belongs to a Galera cluster."""
     installations: tuple[int, ...] = ()
-    """Its own, then those that were restored into it (`node/installations.py`)."""
+    """Its own, then those that were restored into it (`node/backups/installations.py`)."""
 
     async def position(self, log: str, end: int) -> Position | None:
         """A place in one of these logs. Raises HostError."""

@@ -1,12 +1,13 @@
 """The backups of databases that were lost with their hosts. Pure.
 
-New hosts have a new installation (`node/installations.py`). Its backups have nothing of the lost one until a restore.
+New hosts have a new installation (`node/backups/installations.py`). Its backups have nothing of the lost one until a
+restore.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
 
 from quorate.backup.catalogue import Backup, Incomplete, Unusable, new_name
-from quorate.node import installations
+from quorate.node.backups import installations
 
 
 def installation(backup: Backup, others: Iterable[Backup], running: Sequence[int]) -> int:

@@ -28,7 +28,7 @@ async def make(host: Host, socket: str, target: Target, cluster: str, key: bytes
     size, hash_, shown = 0, hashlib.sha256(), 1
     async with (
         target.writing(f"{cluster}/{name}/{DATA}") as file,
-        stream(host, node.source("backup"), request, SOURCE_PATIENCE) as running,
+        stream(host, node.program("backups/backup"), request, SOURCE_PATIENCE) as running,
     ):
         while piece := await running.read():
             await file.write(piece)

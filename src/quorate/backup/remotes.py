@@ -16,7 +16,7 @@ from typing import TypeVar
 
 from quorate.backup.targets import INCOMPLETE, PATIENCE, PIECE, Stalled, Target, TargetFailed, Url, Writer
 from quorate.errors import InputError
-from quorate.node import rclone
+from quorate.node.backups import rclone
 
 T = TypeVar("T")
 Hint = Callable[[str], str]

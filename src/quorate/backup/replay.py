@@ -21,10 +21,10 @@ from quorate.credentials import age
 from quorate.credentials.handover import Handover
 from quorate.errors import HostError
 from quorate.hosts.streams import stream
-from quorate.node.changes import Log, Part, Position, spans
+from quorate.node.backups.changes import Log, Part, Position, spans
 from quorate.progress import Progress, Say
 
-PROGRAM = node.program("replay", "binary_log", "scratch")
+PROGRAM = node.program("backups/replay")
 LONGEST = 3600.0
 """Seconds for the changes of one log."""
 

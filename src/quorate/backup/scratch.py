@@ -1,6 +1,6 @@
 """A second database server on a node, with the data of a backup.
 
-`node/scratch.py` runs it there, and `node/exchange.py` moves data from it into the running server.
+`node/backups/scratch.py` runs it there, and `node/backups/exchange.py` moves data from it into the running server.
 """
 
 import contextlib
@@ -19,7 +19,7 @@ from quorate.errors import HostError
 from quorate.hosts.ssh import Host
 from quorate.hosts.streams import LONGEST, stream
 
-EXCHANGE = node.program("exchange", "scratch")
+EXCHANGE = node.program("backups/exchange")
 STALLED = 300.0
 """Seconds without progress on the node."""
 
@@ -71,7 +71,7 @@ class Scratch:
         file = Handover(key, own)
         hash_ = hashlib.sha256()
         try:
-            async with stream(self.host, node.source("scratch"), request, STALLED) as running:
+            async with stream(self.host, node.program("backups/scratch"), request, STALLED) as running:
                 is_sent = True
                 async for piece in target.pieces(f"{backup.path}/{DATA}"):
                     hash_.update(piece)
@@ -136,7 +136,7 @@ class Scratch:
         return {"do": action, "folder": self.folder, "user": self.user, "socket": self.live}
 
     async def _do(self, action: str, **details: object) -> Any:
-        return await self._ask(node.source("scratch"), {**self.request(action), **details})
+        return await self._ask(node.program("backups/scratch"), {**self.request(action), **details})
 
     async def _exchange(self, action: str, **details: object) -> Any:
         return await self._ask(EXCHANGE, {**self.request(action), **details})

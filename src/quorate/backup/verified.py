@@ -1,7 +1,7 @@
 """Whether a backup was restored and checked in the last two weeks. `quorate status` and `quorate check` report it.
 
 `quorate backup verify` records its result in the state folder. With a schedule, the nodes verify a backup each week
-(`quorate.node.verification`), and `quorate status` copies their latest success there.
+(`quorate.node.backups.verification`), and `quorate status` copies their latest success there.
 """
 
 import contextlib

@@ -13,7 +13,7 @@ from quorate.cluster import backup_places
 from quorate.cluster.backup_places import Place
 from quorate.credentials.secrets import Secrets
 from quorate.errors import InputError
-from quorate.node import rclone
+from quorate.node.backups import rclone
 from quorate.services import backup_target
 from quorate.services.backup_target import SSH_HOSTS, SSH_KEY
 

@@ -20,6 +20,7 @@ summary       one line of progress for the short steps of a host
 failed_starts resources that couldn't start, as the cause of a failed step
 stores        refuses a switch to or from Ceph that would leave data behind
 ceph_access   the keys and pools of Ceph, verified before a service gets them
+programs      the package with Quorate's own programs
 files         configuration files and secrets
 keys          key repositories of Identity
 rotation      the rotation of these keys

@@ -2,7 +2,7 @@
 
 A logical volume is set aside if Quorate has created it, and its host isn't one of the volume's hosts. A database is set
 aside if it has the comment `ASIDE`, which it gets when its service has left. Whatever is in the cluster file never
-counts. A Galera server sets a copy aside by itself (`node/galera_aside.py`).
+counts. A Galera server sets a copy aside by itself (`node/galera/aside.py`).
 """
 
 from collections.abc import Mapping
@@ -15,8 +15,8 @@ from quorate.design.model import Design
 from quorate.hosts import Host, Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
-from quorate.node import galera_aside
-from quorate.node.inspect_sql import ASIDE
+from quorate.node.galera import aside as galera_aside
+from quorate.node.inspection.sql import ASIDE
 from quorate.progress import Say
 from quorate.services import database
 

@@ -19,7 +19,7 @@ FAN_OUT = "_fanout"
 
 
 def choose_first(hosts: tuple[str, ...]) -> ChooseFirst:
-    """The step that chooses the first broker (`node/find_peer.py`)."""
+    """The step that chooses the first broker (`node/units/find_peer.py`)."""
     return ChooseFirst("broker", hosts, rabbitmq.MARK, rabbitmq.BEGINS)
 
 

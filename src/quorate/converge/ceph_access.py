@@ -15,7 +15,7 @@ from quorate.hosts.facts import Request
 from quorate.progress import Say
 from quorate.services import ceph
 
-CEPH_ACCESS = node.source("ceph_access")
+CEPH_ACCESS = node.program("inspection/ceph_access")
 
 
 @dataclass(frozen=True)
@@ -25,7 +25,7 @@ class VerifyCeph:
     host: str
     files: tuple[WriteFile, ...]
     request: Mapping[str, object] = field(repr=False)
-    """For `quorate.node.ceph_access`."""
+    """For `quorate.node.inspection.ceph_access`."""
     phase: ClassVar[Phase] = Phase.STORES
     title: ClassVar[str] = "verify the access to Ceph"
 

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate.cluster.model import Cluster
-from quorate.converge import hypervisors, locks, obstacles, volume_stores
+from quorate.converge import hypervisors, locks, obstacles, programs, volume_stores
 from quorate.converge.apply import StepFailed, run
 from quorate.converge.ceph_access import ceph_steps
 from quorate.converge.databases import HYPERVISORS, sql_state, why_no_sql
@@ -48,6 +48,7 @@ def steps(host: HostDesign, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
     return (
         InstallPython(host.name),
         InstallPackages(host.name, host.packages, tuple(unit.name for unit in host.units)),
+        programs.install(host.name, secret),
         *(write(host.name, file, secret) for file in host.files),
         SetUnits(host.name, host.units),
         StartUnits(host.name, {unit.name: host.files_of(unit.name) for unit in host.units if unit.enabled}),

@@ -114,7 +114,7 @@ class Remove:
             "delete": delete,
         }
         host = await hosts.host(next(iter(self.design.hosts)))
-        program = node.source("compute_services")
+        program = node.program("tasks/compute_services")
         answer = await host.python(program, request, timeout=identity.REGISTER_TIMEOUT)
         for line in answer["done"]:
             say(line)

@@ -20,7 +20,7 @@ from quorate.services import database, database_settings, own_files
 from quorate.services.parts import File, Secret, Verifying
 
 DRBD_FOLDER = "/etc/drbd.d/"
-OWN_FILES = node.program("own_files", "files")
+OWN_FILES = node.program("tasks/own_files")
 TESTED = "/run/quorate-mariadb.cnf"
 """Settings of MariaDB while they are tested."""
 TOLD_BY_MARK = (COROSYNC,)

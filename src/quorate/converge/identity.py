@@ -69,7 +69,7 @@ class BootstrapIdentity:
             "argv": [*as_user, *command],
             "environment": {"OS_BOOTSTRAP_USERNAME": ADMIN, "OS_BOOTSTRAP_PASSWORD": self.login.password},
         }
-        ended = await host.python(node.source("environment"), request, timeout=BOOTSTRAP_TIMEOUT)
+        ended = await host.python(node.program("tasks/environment"), request, timeout=BOOTSTRAP_TIMEOUT)
         if ended["status"] != 0:
             raise CommandFailed(self.host, command, ended["status"], ended["stdout"], ended["stderr"])
 
@@ -151,7 +151,7 @@ class Register:
         errors = []
         for name in self.candidates:
             host = await hosts.host(name)
-            answer = await host.python(node.program("catalogue", "owner"), request, timeout=REGISTER_TIMEOUT)
+            answer = await host.python(node.program("tasks/catalogue"), request, timeout=REGISTER_TIMEOUT)
             for line in answer["done"]:
                 say(line)
             if "error" not in answer:

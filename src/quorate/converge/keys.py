@@ -61,7 +61,7 @@ async def change(
         "write": {str(number): key for number, key in write.items()},
         "remove": sorted(remove),
     }
-    await (await hosts.host(host)).python(node.program("keys", "files"), request)
+    await (await hosts.host(host)).python(node.program("tasks/keys"), request)
 
 
 @dataclass(frozen=True)

@@ -22,7 +22,7 @@ from quorate.errors import HostError
 from quorate.hosts import Host, Hosts
 from quorate.hosts.facts import Request
 from quorate.hosts.idle import wait_until_idle
-from quorate.node import inspect_disks
+from quorate.node.inspection import disks as inspect_disks
 from quorate.progress import Say
 from quorate.services import hypervisor, memcached, ovn, own_files, rabbitmq
 from quorate.services.identity import ADMIN_SECRET, CREDENTIALS, TOKENS
@@ -127,7 +127,7 @@ class RemoveAccounts:
                 "region": REGION,
             }
             host = await hosts.host(self.identities[0])
-            answer = await host.python(node.program("catalogue", "owner"), request, timeout=identity.REGISTER_TIMEOUT)
+            answer = await host.python(node.program("tasks/catalogue"), request, timeout=identity.REGISTER_TIMEOUT)
             if "error" in answer:
                 raise HostError(answer["error"], where="Identity", todo="`quorate status` shows whether Identity runs.")
 

@@ -21,7 +21,7 @@ from quorate.hosts import Host, Hosts, pacemaker
 from quorate.hosts.facts import Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_host
-from quorate.node.inspect_sql import REVISIONS, UNFINISHED
+from quorate.node.inspection.sql import REVISIONS, UNFINISHED
 from quorate.progress import Say
 from quorate.services.parts import Cell, Schema
 

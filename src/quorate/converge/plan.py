@@ -18,6 +18,7 @@ from quorate.converge import (
     migrations,
     moving,
     obstacles,
+    programs,
     restarts,
     to_galera,
     users,
@@ -129,6 +130,7 @@ def _host_steps(design: Design, host: HostDesign, secret: Callable[[str], bytes]
     yield InstallPython(host.name)
     yield InstallPackages(host.name, host.packages, tuple(unit.name for unit in host.units))
     yield departed.Remember(host.name, tuple(design.hosts))
+    yield programs.install(host.name, secret)
     for file in host.files:
         yield balancing.write(moving.write(write(host.name, file, secret), design.volumes), design)
     for repository in design.keys:

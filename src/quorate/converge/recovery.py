@@ -7,7 +7,7 @@ nothing. It refuses unless the decision is needed, the chosen copy is complete, 
 In a split brain:
 
 1. The fence-peer handler's constraint passes to the chosen node, so the other copy can't be promoted. A service that is
-   active on the other node moves. The constraint stays until both copies are in sync (`node/fence_peer.py`).
+   active on the other node moves. The constraint stays until both copies are in sync (`node/agents/fence_peer.py`).
 2. The other side discards its changes, and DRBD copies the chosen side's blocks.
 
 A forced promotion starts two generations at once. On a volume that never had a resync, DRBD then knows no common past
@@ -36,7 +36,7 @@ from quorate.hosts import Host, Hosts, pacemaker
 from quorate.hosts.facts import DrbdState, HostState
 from quorate.hosts.generations import Generations, Relation
 from quorate.hosts.inspection import inspect_hosts
-from quorate.node import fence_peer
+from quorate.node.agents import fence_peer
 from quorate.progress import Say
 from quorate.services.parts import Volume
 from quorate.services.replicated_filesystem import clone_id

@@ -19,7 +19,7 @@ from quorate.converge.volumes import INITIALISED, must_be_blank, run_locked
 from quorate.errors import HostError
 from quorate.hosts import CommandTimedOut, Host, Hosts
 from quorate.hosts.facts import DrbdState, Request
-from quorate.node import inspect_disks
+from quorate.node.inspection import disks as inspect_disks
 from quorate.progress import Say
 from quorate.services.parts import Volume
 

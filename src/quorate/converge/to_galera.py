@@ -4,7 +4,7 @@ Clients are cut off once. More data only prolongs the copy before that:
 
 1. The hosts get everything that doesn't affect the old server. Files that it would read in a failover are held back.
 2. The node with the active server copies all data to the disk of a new one, while clients continue
-   (`quorate.node.final_copy`).
+   (`quorate.node.backups.final_copy`).
 3. The database's address stops. So no client can write any more, on any node. Then the copy is completed.
 4. The volume stops, and leaves Pacemaker's configuration. This is the decision. If anything fails before, clients get
    the old database back, and the next run makes a new copy. Afterwards the old one can't start again.
@@ -37,7 +37,7 @@ from quorate.hosts.facts import HostState, Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_hosts
 from quorate.hosts.streams import Stream, stream
-from quorate.node import final_copy
+from quorate.node.backups import final_copy
 from quorate.progress import Say
 from quorate.services import backup_schedule, front, galera
 from quorate.services import database as mariadb
@@ -59,7 +59,7 @@ VOLUME = clone_id(mariadb.NAME)
 COPIED = f"{galera.DATA}/{final_copy.SUBFOLDER}/{final_copy.POSITION}"
 """Exists if the copy is complete, and hasn't been moved to its place."""
 LOCK = "/run/quorate-final-copy.lock"
-PROGRAM = node.program("final_copy", "backup", "files", "scratch")
+PROGRAM = node.program("backups/final_copy")
 PATIENCE = 3600.0
 """Seconds without progress after which the copy has failed."""
 STOP_TIMEOUT = 180.0

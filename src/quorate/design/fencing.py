@@ -1,10 +1,11 @@
 """Fencing: one device for each node. It controls the node's BMC, and runs on the other nodes.
 
 The agent is `fence_ipmilan`, except that a node counts as fenced as soon as it is off
-(`quorate/node/fence_quorate.sh`). So the long time-outs that slow BMCs need don't delay a failover.
+(`quorate/node/agents/fence_quorate.sh`). So the long time-outs that slow BMCs need don't delay a failover.
 
 `fence_ipmilan` passes a BMC's password to ipmitool as an argument, which every process on the host can read. So the
-agent gets no password. It runs our `ipmitool`, which reads the password from a file (`quorate/node/ipmitool.sh`).
+agent gets no password. It runs our `ipmitool`, which reads the password from a file
+(`quorate/node/agents/ipmitool.sh`).
 """
 
 from quorate import node
@@ -89,4 +90,4 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         if other.name != host
     )
     programs = {IPMITOOL: "ipmitool.sh", f"/usr/sbin/{AGENT}": "fence_quorate.sh"}
-    return (*(File(path, (node.source(name),), mode=0o755) for path, name in programs.items()), *passwords)
+    return (*(File(path, (node.source(f"agents/{name}"),), mode=0o755) for path, name in programs.items()), *passwords)

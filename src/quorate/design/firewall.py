@@ -18,8 +18,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from ipaddress import IPv4Address
 from itertools import chain
 
-from quorate import node
 from quorate.cluster.model import Cluster, Network, Node
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File, Listener, Part, Reach, Unit
 
 UNIT = "quorate-firewall.service"
@@ -27,7 +27,7 @@ PROGRAM = "/usr/lib/quorate/firewall"
 RULES = "/etc/quorate/firewall.nft"
 FILTERS = "/etc/quorate/firewall.tc"
 BLOCK = 47
-"""The number of the block of filters, as in `quorate.node.firewall`."""
+"""The number of the block of filters, as in `quorate.node.units.firewall`."""
 ANY_ADDRESS = "0.0.0.0"  # noqa: S104
 
 
@@ -37,7 +37,7 @@ def firewall(cluster: Cluster, listeners: Mapping[str, tuple[Listener, ...]]) ->
         packages=dict.fromkeys(cluster.nodes, ("nftables", "iproute2")),
         files={
             host: (
-                File(PROGRAM, (node.source("firewall"),), mode=0o755, restarts=(UNIT,)),
+                launcher(PROGRAM, "units/firewall", restarts=(UNIT,)),
                 File(RULES, (rules(cluster, listeners.get(host, ()), chain(*listeners.values())),), restarts=(UNIT,)),
                 File(FILTERS, (filters(cluster, listeners.get(host, ())),), restarts=(UNIT,)),
                 File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
@@ -53,7 +53,7 @@ def rules(cluster: Cluster, listeners: Iterable[Listener], everywhere: Iterable[
     """One host's table for `nft -f`, which replaces an older one in one step (nft(8), "Atomicity").
 
     `everywhere` are the listeners of all hosts. The rules name system users as variables, whose values are set by
-    `quorate.node.firewall`: nft accepts no file with an unknown user.
+    `quorate.node.units.firewall`: nft accepts no file with an unknown user.
     """
     listeners = tuple(listeners)
     lines = "".join(f"        {line}\n" for closed in _closed_ports(cluster, listeners) for line in _rules(*closed))
@@ -100,7 +100,9 @@ def _only_from(socket: str, listeners: Mapping[Listener, tuple[str, ...]]) -> st
 
 
 def filters(cluster: Cluster, listeners: Iterable[Listener]) -> str:
-    """The same rules for `tc -batch`, for kernels without nf_tables for IP (`quorate.node.firewall`, tc-flower(8))."""
+    """The same rules for `tc -batch`, for kernels without nf_tables for IP (`quorate.node.units.firewall`,
+    tc-flower(8)).
+    """
     return "".join(f"{line}\n" for closed in _closed_ports(cluster, listeners) for line in _filters(*closed))
 
 

@@ -8,7 +8,7 @@ from typing import Self
 
 @dataclass(frozen=True, order=True)
 class Login:
-    """An account of a service. The password is tested where the service runs (`node/logins.py`)."""
+    """An account of a service. The password is tested where the service runs (`node/inspection/logins.py`)."""
 
     service: str
     """`identity` or `messaging`."""
@@ -24,7 +24,9 @@ class Login:
 
 @dataclass(frozen=True)
 class Request:
-    """The facts to collect on a host; `|` combines requests. The fields are those of `node/inspect.py` and `logins`."""
+    """The facts to collect on a host; `|` combines requests. The fields are those of `node/inspection/host.py` and
+    `logins`.
+    """
 
     packages: frozenset[str] = frozenset()
     files: frozenset[str] = frozenset()
@@ -68,7 +70,7 @@ class Request:
         )
 
     def as_json(self) -> dict[str, object]:
-        """The request for `node/inspect.py`: only fields with a value, in a stable order, and no passwords."""
+        """The request for `node/inspection/host.py`: only fields with a value, in a stable order, and no passwords."""
         asked = {each.name: getattr(self, each.name) for each in dataclasses.fields(self) if each.name != "logins"}
         return {
             name: sorted(value) if isinstance(value, frozenset) else value for name, value in asked.items() if value
@@ -275,7 +277,7 @@ class CommandOutput:
 
 @dataclass(frozen=True)
 class GaleraState:
-    """The state of a Galera server, as `node/galera_state.py` tells it."""
+    """The state of a Galera server, as `node/galera/state.py` tells it."""
 
     healthy: bool
     """It can execute statements."""

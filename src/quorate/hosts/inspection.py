@@ -1,5 +1,5 @@
-"""The state of many hosts. `node/inspect.py` runs on each, in parallel, and collects all requested facts in one round
-trip.
+"""The state of many hosts. `node/inspection/host.py` runs on each, in parallel, and collects all requested facts in one
+round trip.
 """
 
 import asyncio
@@ -34,7 +34,7 @@ from quorate.hosts.facts import (
 )
 from quorate.hosts.ssh import Host, Hosts
 
-PROGRAM = node.program("inspect", "inspect_files", "inspect_disks", "inspect_sql", "galera_servers", "galera_aside")
+PROGRAM = node.program("inspection/host")
 
 
 async def inspect_hosts(hosts: Hosts, requests: Mapping[str, Request]) -> dict[str, HostState | HostError]:
@@ -75,7 +75,7 @@ async def _try_logins(host: Host, logins: list[Login]) -> dict[tuple[str, str], 
     """Tests passwords. A separate program gets them and runs beside the inspection, because services answer slowly."""
     if not logins:
         return {}
-    program = node.program("logins", "owner")
+    program = node.program("inspection/logins")
     answers = await host.python(program, [dataclasses.asdict(login) for login in logins])
     return {
         (login.service, login.name): answer for login, answer in zip(logins, answers, strict=True) if answer is not None

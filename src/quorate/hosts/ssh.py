@@ -126,7 +126,7 @@ class Host:
         """Replaces a file atomically and durably. Readers see the old or the new content, also after a power failure.
 
         The content is sent over stdin only. Missing folders are created. Links are followed only where root alone can
-        make them (`quorate.node.files`).
+        make them (`quorate.node.shared.files`).
         """
         await self.put_all([NewFile(path, content, mode, owner, group)])
 
@@ -134,7 +134,7 @@ class Host:
         """Replaces files like `put`, one after another, in a single transfer."""
         request = [{**vars(file), "content": base64.b64encode(file.content).decode()} for file in files]
         shown = ("put", files[0].path) if len(files) == 1 else ("put", str(len(files)), "files")
-        await self._program(node.source("files"), request, shown, 60)
+        await self._program(node.program("shared/files"), request, shown, 60)
 
     async def python(self, program: str, request: object, *, timeout: float = 60) -> Any:
         """Runs a program of `node/`, given as text, with a JSON request on stdin. Returns its JSON answer.

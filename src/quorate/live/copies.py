@@ -14,7 +14,7 @@ from quorate.errors import HostError
 from quorate.hosts.generations import Generations, Relation
 from quorate.hosts.pacemaker import Ban
 from quorate.live.state import LoneWriter, Replica, State
-from quorate.node.fence_peer import alone_since, fence_id
+from quorate.node.agents.fence_peer import alone_since, fence_id
 from quorate.services.parts import ServiceDesign, Volume
 from quorate.services.replicated_filesystem import backing_disk_id, clone_id
 

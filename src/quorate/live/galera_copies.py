@@ -1,7 +1,7 @@
 """The choices for a Galera cluster that waits for an operator: without a lost node, or with one of several histories.
 
 `examine` refuses unless the servers wait, and every node either tells its position, can't read it, or is certainly off.
-Data that a choice leaves out is set aside when its node joins (`node/galera_aside.py`). Pure.
+Data that a choice leaves out is set aside when its node joins (`node/galera/aside.py`). Pure.
 """
 
 import uuid
@@ -13,8 +13,8 @@ from quorate.errors import Refused
 from quorate.hosts.facts import GaleraState
 from quorate.live.copies import moment
 from quorate.live.state import State
-from quorate.node.galera_aside import FOLDER
-from quorate.node.galera_start import CHOSEN, DAMAGED, NEVER_STARTED, WITHOUT
+from quorate.node.galera.aside import FOLDER
+from quorate.node.galera.start import CHOSEN, DAMAGED, NEVER_STARTED, WITHOUT
 from quorate.services.galera import DATA
 
 GREGORIAN = 12_219_292_800
@@ -67,7 +67,7 @@ class Copies:
             )
 
     def declarations(self) -> list[str]:
-        """The files that tell `node/galera_start.py` of a choice, on the chosen node."""
+        """The files that tell `node/galera/start.py` of a choice, on the chosen node."""
         return [CHOSEN] * (len(self.choices()) > 1) + [WITHOUT + name for name in self.unknown]
 
     def _todo(self) -> str:

@@ -30,7 +30,7 @@ from quorate.live import brokers, copies, replicas
 from quorate.live.placement import kept_stopped, misplaced, torn
 from quorate.live.reading import ALL_STOPPED, read
 from quorate.live.state import NodeState, State
-from quorate.node.galera_start import DIVERGED
+from quorate.node.galera.start import DIVERGED
 from quorate.progress import Say
 from quorate.services import galera, galera_members
 

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator
 
 from quorate.design.model import Design
 from quorate.live.state import Replica, State
-from quorate.node.fence_peer import fence_id
+from quorate.node.agents.fence_peer import fence_id
 from quorate.services.parts import Clone
 
 APART = ("StandAlone", "WFConnection", "WFReportParams", "Connecting", "Disconnecting")

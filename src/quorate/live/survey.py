@@ -90,7 +90,7 @@ async def _read(hosts: Hosts, name: str, units: list[str]) -> tuple[Answer, tupl
     """A host's answer, how far its clock is ahead in seconds, and the precision of that."""
     host = await hosts.host(name)
     start = time.time()
-    answer: Answer = await host.python(node.source("survey"), {"units": units})
+    answer: Answer = await host.python(node.program("inspection/survey"), {"units": units})
     ended = time.time()
     if answer["uid"] != 0:
         raise NotRoot(name)

@@ -13,7 +13,7 @@ from quorate.hosts import CommandFailed, Host, Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
 from quorate.progress import Say
-from quorate.services import database_plugin, hypervisor, memcached
+from quorate.services import hypervisor, memcached, node_programs
 
 TIMEOUT = 3600.0
 """Seconds. OpenStack's tools compare every object."""
@@ -62,7 +62,7 @@ async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], by
 
 async def synchronise_ovn(hosts: Hosts, design: Design) -> None:
     """Makes OVN's database equal to Neutron's."""
-    await _as_neutron(hosts, design, "ovn_sync", "--ovn-neutron_sync_mode", "repair")
+    await _as_neutron(hosts, design, "patches/ovn_sync", "--ovn-neutron_sync_mode", "repair")
 
 
 async def reconnect_chassis(hosts: Hosts, names: Iterable[str], say: Say) -> None:
@@ -84,13 +84,13 @@ async def reconnect_chassis(hosts: Hosts, names: Iterable[str], say: Say) -> Non
 
 async def refresh_addresses(hosts: Hosts, design: Design, servers: Iterable[str]) -> None:
     """Makes Nova's copy of these servers' ports and floating IPs equal to Neutron's."""
-    await _as_neutron(hosts, design, "network_caches", text="\n".join(servers))
+    await _as_neutron(hosts, design, "tasks/network_caches", text="\n".join(servers))
 
 
 async def _as_neutron(hosts: Hosts, design: Design, program: str, *options: str, text: str = "") -> None:
     host = await _any_of(hosts, design, "network")
-    under: tuple[str, ...] = ("runuser", "--user", "neutron", "--", "env", f"PYTHONPATH={database_plugin.FOLDER}")
-    under += ("python3", "-P", "-c", "import sys; _, text, *sys.argv = sys.argv; exec(text)", node.source(program))
+    under: tuple[str, ...] = ("runuser", "--user", "neutron", "--", "env", f"PYTHONPATH={node_programs.FOLDER}")
+    under += ("python3", "-P", "-c", "import sys; _, text, *sys.argv = sys.argv; exec(text)", node.program(program))
     await host.run(program, "--config-file", NEUTRON, *options, input=text, under=under, timeout=TIMEOUT)
 
 

@@ -1,7 +1,7 @@
 """Continues OVN's databases after two of their three servers have lost their data. Raft alone would wait for ever.
 
-The last copy begins a new cluster (`quorate.node.ovn_database`), and the other servers join it. That copy may lack
-changes that only the two others had. Neutron's database has them all, so OVN is synchronised with it afterwards.
+The last copy begins a new cluster (`quorate.node.units.ovn_database`), and the other servers join it. That copy may
+lack changes that only the two others had. Neutron's database has them all, so OVN is synchronised with it afterwards.
 """
 
 import asyncio

@@ -44,7 +44,7 @@ async def look(hosts: Hosts, names: Iterable[str]) -> Reality:
 
     async def ask(name: str) -> list[Domain] | None:
         try:
-            answer = await (await hosts.host(name)).python(node.source("domains"), {}, timeout=TIMEOUT)
+            answer = await (await hosts.host(name)).python(node.program("inspection/domains"), {}, timeout=TIMEOUT)
         except HostError:
             return None
         return [Domain(host=name, **each) for each in answer]

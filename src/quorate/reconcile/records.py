@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from quorate.backup.scratch import Table
 from quorate.hosts import Host
-from quorate.node.scratch import client
+from quorate.node.backups.scratch import client
 
 SERVERS, ATTACHMENTS = ("nova", "instances"), ("nova", "block_device_mapping")
 VOLUMES, PORTS = ("cinder", "volumes"), ("neutron", "ports")

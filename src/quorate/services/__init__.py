@@ -51,6 +51,7 @@ floating_address       an IP address that moves with a service
 before_stop            lets requests end before planned work stops a resource
 only_on                restricts a resource to some nodes
 slow_nodes             longer timeouts and intervals for nodes that may stall
+node_programs          the package with Quorate's programs, and the files that start them
 agents                 files of the resource agents, and settings for the units that they start
 parts                  the data types in which blueprints describe services
 """

@@ -1,6 +1,7 @@
 """Quorate's resource agents on the hosts, and the settings of a systemd unit that such an agent starts."""
 
 from quorate import node
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File
 
 AGENTS = "/usr/lib/ocf/resource.d/quorate"
@@ -30,27 +31,11 @@ StartLimitBurst=2
 """
 
 
-def agent_files(agent: str, *modules: str) -> tuple[File, ...]:
-    """The resource agent `ocf:quorate:AGENT`, and the module that all agents in Python import.
-
-    `modules` are others that it imports. They are written first, because the agent may run at any moment.
-
-    The agent itself only calls its module. Python saves the byte code of modules, but would compile a program again for
-    each monitor.
-    """
-    module = agent.replace("-", "_")
-    return (
-        *module_files(*modules, module),
-        File(f"{AGENTS}/{agent}", (f"#!/usr/bin/python3 -ESs\nimport {module}\n\n{module}.main()\n",), mode=0o755),
-        *module_files("ocf"),
-    )
-
-
-def module_files(*names: str) -> tuple[File, ...]:
-    """Modules in Python, in the folder of the agents."""
-    return tuple(File(f"{AGENTS}/{name}.py", (node.source(name),)) for name in names)
+def python_agent(name: str) -> File:
+    """The resource agent `ocf:quorate:NAME`. With `.py`, the part in Python of one that is a shell script."""
+    return launcher(f"{AGENTS}/{name}", f"agents/{name.removesuffix('.py').replace('-', '_')}")
 
 
 def shell_agent(name: str) -> File:
     """The resource agent `ocf:quorate:NAME`, if it is a shell script."""
-    return File(f"{AGENTS}/{name}", (node.source(f"{name.replace('-', '_')}.sh"),), mode=0o755)
+    return File(f"{AGENTS}/{name}", (node.source(f"agents/{name.replace('-', '_')}.sh"),), mode=0o755)

@@ -2,7 +2,7 @@
 
 One makes backups, the other copies all changes since then about every minute. The timers run on all of these hosts. The
 programs do nothing where the database isn't active, and read in the target what was done. So no state has to follow the
-database to another host. In a Galera cluster it is active on all of them; `quorate.node.turns` chooses one.
+database to another host. In a Galera cluster it is active on all of them; `quorate.node.backups.turns` chooses one.
 
 A third timer, on the hosts of Glance, copies new images.
 """
@@ -11,11 +11,11 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from quorate import node
 from quorate.cluster import backup_places
 from quorate.cluster.model import Backup, Cluster, Database
 from quorate.services import backup_target
 from quorate.services.backup_target import SSH_HOSTS, SSH_KEY
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File, Part, Secret, Unit
 
 TIMER, SERVICE = "quorate-backup.timer", "quorate-backup.service"
@@ -32,8 +32,6 @@ IMAGES_TIMER, IMAGES_SERVICE = "quorate-backup-images.timer", "quorate-backup-im
 IMAGES_SETTINGS, IMAGES_RESULT = f"{FOLDER}/images.json", "/var/lib/quorate/backup-images.json"
 SCRATCH = {"folder": "/var/lib/quorate/weekly", "user": "mysql"}
 """The second server for verifications."""
-SHARED = ("schedule", "backup", "binary_log", "rclone")
-"""The modules that all programs need."""
 QUIET = "SyslogLevel=err\nLogLevelMax=notice\n"
 """Otherwise each run would add two lines to the journal, every minute. Errors stay."""
 PREFIX = "backup/"
@@ -58,11 +56,7 @@ def schedule(
     settings = _settings(database.backup, cluster.name) | {"socket": socket, "scratch": SCRATCH}
     address = f"{database.vip.ip}:{database.port}"
     own = {host: _configuration(settings, host, address, states or {}) for host in database.on}
-    programs = (
-        *("scheduled_backup", "verification", "scratch", "retention", "installations"),
-        *("scheduled_logs", "changes", "logs", "marks", "turns", "galera_servers"),
-    )
-    return _part(database.backup, own, programs, _units(server))
+    return _part(database.backup, own, ("scheduled_backup", "scheduled_logs"), _units(server))
 
 
 def image_schedule(cluster: Cluster, hosts: Sequence[str], mount: str) -> Part:
@@ -77,14 +71,14 @@ def image_schedule(cluster: Cluster, hosts: Sequence[str], mount: str) -> Part:
         IMAGES_SERVICE: _service(does, _needs(IMAGES_SETTINGS), "scheduled_images", IMAGES_RESULT, "1d") + QUIET,
         IMAGES_TIMER: _timer("Copy new images to the backups every minute", "1min", "50s"),
     }
-    return _part(backup, dict.fromkeys(hosts, own), ("scheduled_images", "images"), units)
+    return _part(backup, dict.fromkeys(hosts, own), ("scheduled_images",), units)
 
 
 def _part(backup: Backup, settings: Mapping[str, File], programs: Sequence[str], units: Mapping[str, str]) -> Part:
     """Programs and their units, on the hosts that have `settings`."""
     timers = [name for name in units if name.endswith(".timer")]
     files = (
-        *(File(f"{PROGRAMS}/{name}.py", (node.source(name),)) for name in (*SHARED, *programs)),
+        *(launcher(f"{PROGRAMS}/{name}.py", f"backups/{name}") for name in programs),
         *_secrets(backup),
         *(
             File(f"/etc/systemd/system/{name}", (text,), restarts=(name,) if name in timers else ())

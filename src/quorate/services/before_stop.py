@@ -3,6 +3,7 @@
 import shlex
 
 from quorate import node
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File
 
 FOLDER = "/usr/lib/quorate"
@@ -15,14 +16,15 @@ def leaving(resource: str) -> str:
 
 
 def before_stop(resource: str, program: str, *arguments: str) -> tuple[File, ...]:
-    """The files for a program of `quorate.node`, by the name of its module or file.
+    """The files for a program of `quorate.node.agents`, by the name of its module or file.
 
     The agent adds the name of a file as an argument. A second one asks to revert the changes, also after a failure.
     """
+    name = f"agents/{program}"
     path = f"{FOLDER}/{program.removesuffix('.sh').replace('_', '-')}"
     command = f'#!/bin/sh\n[ "$2" ] || {IS_PLANNED} || exit 0\nexec {shlex.join((path, *arguments))} "$@"\n'
     return (
-        File(IS_PLANNED, (node.source("is_planned.sh"),), mode=0o755),
-        File(path, (node.source(program),), mode=0o755),
+        File(IS_PLANNED, (node.source("agents/is_planned.sh"),), mode=0o755),
+        File(path, (node.source(name),), mode=0o755) if name.endswith(".sh") else launcher(path, name),
         File(f"{FOLDER}/before-stop/{resource}", (command,), mode=0o755),
     )

@@ -7,12 +7,12 @@ scheduled, cell 1 all others. The URLs are templates, which Nova fills in from i
 
 from dataclasses import replace
 
-from quorate import node
 from quorate.cluster.model import Cluster, Compute
-from quorate.services import console, database_plugin, openstack, rabbitmq
+from quorate.services import console, openstack, rabbitmq
+from quorate.services.node_programs import launcher
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
-from quorate.services.parts import Cell, Endpoint, File, Part, Secret, join
+from quorate.services.parts import Cell, Endpoint, Part, Secret, join
 from quorate.services.slow_nodes import request_limit
 
 NAME = "compute"
@@ -20,7 +20,6 @@ PORT, METADATA_PORT = 8774, 8775
 CONFIG = "/etc/nova/nova.conf"
 ENTRY = "/usr/lib/quorate/compute_api.py"
 WORKERS = "/usr/lib/quorate/compute_workers.py"
-LOST_BUILDS = "/usr/lib/quorate/lost_builds.py"
 PACKAGES = "/usr/lib/python3/dist-packages/nova"
 
 LONG_CALL = 300
@@ -67,10 +66,8 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
         settings=settings(cluster),
         programs=(*apis, workers, console.PROXY),
         files=(
-            File(ENTRY, (node.source("compute_api"),), restarts=tuple(api.unit for api in apis)),
-            File(WORKERS, (node.source("compute_workers"),), mode=0o755, restarts=(workers.unit, apis[0].unit)),
-            File(LOST_BUILDS, (node.source("lost_builds"),), restarts=(workers.unit, apis[0].unit)),
-            neutron_retries((workers.unit, *(api.unit for api in apis))),
+            launcher(ENTRY, "patches/compute_api", restarts=tuple(api.unit for api in apis)),
+            launcher(WORKERS, "patches/compute_workers", restarts=(workers.unit, apis[0].unit)),
         ),
         databases=("api_database", "database"),
         messaging=True,
@@ -83,11 +80,6 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
         accounts=(openstack.account(NAME, "nova", is_admin=True),),
     )
     return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
-
-
-def neutron_retries(restarts: tuple[str, ...]) -> File:
-    """A module that all of Nova's programs import."""
-    return File(f"{database_plugin.FOLDER}/neutron_retries.py", (node.source("neutron_retries"),), restarts=restarts)
 
 
 def _api(name: str, unit: str, module: str, port: int) -> Program:

@@ -24,7 +24,7 @@ two hours, in which the rows that the client has changed last stay locked for al
 
 from quorate.cluster.model import Cluster, Database
 from quorate.services import database_settings
-from quorate.services.agents import UNIT_SECTION, agent_files, restart_once
+from quorate.services.agents import UNIT_SECTION, python_agent, restart_once
 from quorate.services.backup_schedule import schedule
 from quorate.services.database_settings import OwnVariables
 from quorate.services.floating_address import floating_address
@@ -201,7 +201,7 @@ def _server(database: Database, cluster: Cluster) -> Part:
         packages=dict.fromkeys(database.on, ("mariadb-server", *(BACKUP_PACKAGES if database.backup else ()))),
         files=dict.fromkeys(
             database.on,
-            (*files(own, configuration(database), DROP_IN + restart_once("on-abnormal")), *agent_files("mariadb")),
+            (*files(own, configuration(database), DROP_IN + restart_once("on-abnormal")), python_agent("mariadb")),
         ),
         problems=own.refused,
         units=dict.fromkeys(database.on, (Unit(UNIT, enabled=False, restarts_itself=True),)),

@@ -1,13 +1,13 @@
-"""The plugin with which OpenStack's services wait for the database, on the hosts (`quorate.node.database_plugin`)."""
+"""The plugin with which OpenStack's services wait for the database, on the hosts
+(`quorate.node.patches.database_plugin`).
+"""
 
-from quorate import node
+from quorate.services.node_programs import FOLDER
 from quorate.services.parts import File
 
-FOLDER = "/usr/lib/quorate/python"
-"""For the environment variable PYTHONPATH of the services."""
 PARAMETER = "plugin=quorate"
 """The parameter of a connection that loads it."""
-MODULE = "quorate_database_plugin"
+MODULE = "quorate.node.patches.database_plugin"
 
 PACKAGE = f"{FOLDER}/quorate_node-1.dist-info"
 METADATA = """\
@@ -23,9 +23,7 @@ quorate = {MODULE}:Plugin
 
 
 FILES = (
-    File(f"{FOLDER}/quorate_transactions.py", (node.source("transactions"),)),
-    File(f"{FOLDER}/{MODULE}.py", (node.source("database_plugin"),)),
     File(f"{PACKAGE}/METADATA", (METADATA,)),
     File(f"{PACKAGE}/entry_points.txt", (ENTRY_POINTS,)),
 )
-"""The plugin as a Python package. All services share it, so a change restarts none; they load it when they start."""
+"""The metadata of the plugin. All services share it, so a change restarts none; they load it when they start."""

@@ -20,7 +20,7 @@ def floating_address(
     """The address as a cluster resource. The caller adds the constraints that tie it to a service.
 
     The agent finds the interface by the address's network, and announces the address by gratuitous ARP: after a start,
-    and with each monitor (`quorate/node/address.sh`). With `drains`, a stop has time for `before_stop`.
+    and with each monitor (`quorate/node/agents/address.sh`). With `drains`, a stop has time for `before_stop`.
     """
     hosts = tuple(hosts)
     return Part(

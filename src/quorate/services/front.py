@@ -10,17 +10,17 @@ starts no program. If HAProxy rejects a configuration, this shows on all nodes a
 The effect of a failed server on clients:
 
     connection refused   none: the request goes to another server. That is safe, because nothing was sent yet.
-    planned stop         none: it gets no new requests, and the running ones end first (`node/drain.sh`)
+    planned stop         none: it gets no new requests, and the running ones end first (`node/agents/drain.sh`)
     host is down         a delay of `timeout connect` at most, then the request goes to another server
     server hangs         new requests go to another server after `timeout connect`. Those that it has begun hang until
-                         two checks have timed out, and fail after 13 s at most (`node/end_requests.lua`). HAProxy
+                         two checks have timed out, and fail after 13 s at most (`node/units/end_requests.lua`). HAProxy
                          doesn't repeat them, because it can't know whether they were executed. The client decides.
     all threads are busy a delay of `timeout queue` at most. That is usual while services wait for the database.
-    active server moves  a delay until it is active on another node (`node/hold_requests.lua`). For planned work,
-                         running requests end first (`node/drain.sh`). After a failure, those fail that arrive before
-                         HAProxy has noticed it.
+    active server moves  a delay until it is active on another node (`node/units/hold_requests.lua`). For planned work,
+                         running requests end first (`node/agents/drain.sh`). After a failure, those fail that arrive
+                         before HAProxy has noticed it.
 
-For planned work on the node with the address, its connections end before it moves (`node/drain_address.py`).
+For planned work on the node with the address, its connections end before it moves (`node/agents/drain_address.py`).
 
 On slow nodes (`slow_nodes`) checks are less frequent and wait longer. They would keep an idle node busy, and cut off
 the requests of a busy one.
@@ -35,7 +35,7 @@ from ipaddress import IPv4Interface
 
 from quorate import node
 from quorate.cluster.model import Cluster, Use
-from quorate.services.agents import UNIT_SECTION, agent_files, restart_once
+from quorate.services.agents import UNIT_SECTION, python_agent, restart_once
 from quorate.services.before_stop import before_stop
 from quorate.services.floating_address import floating_address
 from quorate.services.links import avoid_dead_link, network_of
@@ -149,14 +149,14 @@ def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections:
     for_http = (
         File(CERTIFICATE, (Secret("tls-front"),), mode=0o600, restarts=(UNIT,)),
         File(INTERNAL_CA, (Secret("internal-ca"),), restarts=(UNIT,)),
-        File(END, (node.source("end_requests.lua"),), restarts=(UNIT,)),
+        File(END, (node.source("units/end_requests.lua"),), restarts=(UNIT,)),
     )
     return (
         *(for_http if backends else ()),
-        *((File(HOLD, (node.source("hold_requests.lua"),), restarts=(UNIT,)),) if _any_moves(backends) else ()),
+        *((File(HOLD, (node.source("units/hold_requests.lua"),), restarts=(UNIT,)),) if _any_moves(backends) else ()),
         File(CONFIGURATION, (configuration(host, cluster, backends, sections),), restarts=(UNIT,)),
         File(f"/etc/systemd/system/{UNIT}.d/quorate.conf", (DROP_IN,)),
-        *agent_files("openstack-api"),
+        python_agent("openstack-api"),
     )
 
 

@@ -5,7 +5,7 @@ fails, HAProxy chooses another one. That needs neither Pacemaker nor fencing:
 
 - Galera acknowledges a commit when all connected servers have it. Two of three are a majority and continue; a single
   one rejects all statements.
-- HAProxy asks each server's state (`quorate.node.galera_state`). An open port isn't enough, because a server that joins
+- HAProxy asks each server's state (`quorate.node.galera.state`). An open port isn't enough, because a server that joins
   has one.
 - HAProxy remembers the writer in a table with one entry, and shares it with the other nodes. So the old writer stays a
   reserve when it returns, and another node continues with the same one when it gets the address.
@@ -15,24 +15,24 @@ fails, HAProxy chooses another one. That needs neither Pacemaker nor fencing:
 Pacemaker starts and stops the servers, and moves the address. `ocf:heartbeat:galera` isn't the agent, for two reasons.
 Its promotion ends when the server has all data. This may take hours, in which Pacemaker starts nothing else in the
 cluster. And it runs the server outside of systemd, where `apply` and drills don't find it. Like that agent,
-`quorate.node.galera_start` begins the cluster with the newest data.
+`quorate.node.galera.start` begins the cluster with the newest data.
 
 With an arbitrator, two hosts have a server, and the third has only a vote (`galera_members`).
 
 Several servers could execute statements at the same time. But then transactions fail with deadlocks at their commit,
 and OpenStack's services repeat only a few of them. That happens only in the moment of a planned switch-over, in which
-the last transactions end on the old writer (`quorate.node.galera_server`).
+the last transactions end on the old writer (`quorate.node.agents.galera_server`).
 """
 
-from quorate import node
 from quorate.cluster.model import Cluster, Database
-from quorate.node import marks
+from quorate.node.backups import marks
 from quorate.services import database as mariadb
 from quorate.services import database_settings, front, galera_members
-from quorate.services.agents import agent_files
+from quorate.services.agents import python_agent
 from quorate.services.backup_schedule import schedule
 from quorate.services.galera_eviction import eviction
 from quorate.services.galera_members import REPLICATION_PORT
+from quorate.services.node_programs import launcher
 from quorate.services.only_on import only_on
 from quorate.services.parts import Clone, File, Listener, Location, Part, Reach, ServiceDesign, Unit, join
 
@@ -40,7 +40,7 @@ SERVERS = f"{mariadb.SERVER}-clone"
 DATA = "/var/lib/quorate-galera"
 """Not Debian's folder, where its package creates a database: data from there must not get into the cluster."""
 ASIDE = f"{DATA}-aside"
-"""The folder of `quorate.node.galera_aside`."""
+"""The folder of `quorate.node.galera.aside`."""
 POSITION = f"{DATA}/grastate.dat"
 """Galera's file with the position of the data. If it exists, the server was once part of a cluster."""
 NOTE = "/run/mysqld/quorate-galera.json"
@@ -136,11 +136,9 @@ def _files(host: str, database: Database, cluster: Cluster) -> tuple[File, ...]:
         *mariadb.files(
             own, configuration(host, database, cluster), f"{mariadb.DROP_IN}{_start(host, database, cluster)}"
         ),
-        *agent_files("galera-server", "mariadb"),
-        File("/usr/lib/quorate/galera_aside.py", (node.source("galera_aside"),)),
-        File("/usr/lib/quorate/sql_socket.py", (node.source("sql_socket"),), restarts=(mariadb.UNIT,)),
-        File(START, (node.source("galera_start"),), mode=0o755),
-        File(STATE, (node.source("galera_state"),), mode=0o755, restarts=(mariadb.UNIT,)),
+        python_agent("galera-server"),
+        launcher(START, "galera/start"),
+        launcher(STATE, "galera/state", restarts=(mariadb.UNIT,)),
         File(ACCOUNTS, (ACCOUNTS_OF_NEW_DATABASE,)),
         File(f"/etc/systemd/system/{STATE_UNIT}", (_state_unit(host, cluster),), restarts=(STATE_UNIT,)),
     )

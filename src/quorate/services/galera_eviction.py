@@ -1,13 +1,12 @@
-"""The program that shortens Galera's time-out when a member has certainly failed (`quorate.node.galera_eviction`)."""
+"""The program that shortens Galera's time-out when a member has certainly failed (`quorate.node.galera.eviction`)."""
 
-from quorate import node
 from quorate.cluster.model import Cluster, Database
 from quorate.services import database as mariadb
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File, Part, Unit
 
 UNIT = "quorate-galera-eviction.service"
 FOLDER = "/usr/lib/quorate/eviction"
-MODULES = ("galera_servers", "process_group", "sql_socket")
 ENDED, LOST = 0.6, 1.5
 """The short time-outs, in multiples of `token`. A healthy member may miss one keepalive of 0.3 s.
 
@@ -21,8 +20,7 @@ def eviction(database: Database, cluster: Cluster, note: str) -> Part:
     token = max(1.0, cluster.token.total_seconds())
     arguments = f"{mariadb.SOCKET} {note} {ENDED * token:g} {LOST * token:g}"
     files = (
-        *(File(f"{FOLDER}/{name}.py", (node.source(name),), restarts=(UNIT,)) for name in MODULES),
-        File(f"{FOLDER}/galera-eviction", (node.source("galera_eviction"),), mode=0o755, restarts=(UNIT,)),
+        launcher(f"{FOLDER}/galera-eviction", "galera/eviction", restarts=(UNIT,)),
         File(f"/etc/systemd/system/{UNIT}", (_unit(arguments),), restarts=(UNIT,)),
     )
     return Part(files=dict.fromkeys(hosts, files), units=dict.fromkeys(hosts, (Unit(UNIT, enabled=True),)))

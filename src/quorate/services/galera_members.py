@@ -6,8 +6,8 @@ doesn't: it has no other node to move to, and its vote is also of use while its 
 
 from collections.abc import Iterable
 
-from quorate import node
 from quorate.cluster.model import Cluster, Database
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File, Listener, Part, Reach, Secret, Unit
 
 REPLICATION_PORT = 4567
@@ -57,8 +57,7 @@ def arbitrator(database: Database, cluster: Cluster, states: Iterable[str]) -> P
     place = f"{address}:{ARBITRATOR_PORT}"
     garbd = command(host, cluster.name, servers(database, cluster), place, "%d/certificate", patience(database))
     files = (
-        File(f"{FOLDER}/galera_servers.py", (node.source("galera_servers"),), restarts=(UNIT,)),
-        File(f"{FOLDER}/galera-arbitrator", (node.source("galera_arbitrator"),), mode=0o755, restarts=(UNIT,)),
+        launcher(f"{FOLDER}/galera-arbitrator", "galera/arbitrator", restarts=(UNIT,)),
         File(CERTIFICATE, (Secret("internal-database"), Secret("internal-ca")), 0o600, restarts=(UNIT,)),
         File(f"/etc/systemd/system/{UNIT}", (_unit(" ".join((*states, "--", *garbd))),), restarts=(UNIT,)),
     )

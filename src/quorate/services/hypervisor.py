@@ -8,24 +8,24 @@ A compute node isn't a member of the cluster. So systemd runs its programs, and 
 
 from collections.abc import Iterator
 
-from quorate import node
 from quorate.cluster.model import Cluster
 from quorate.services import (
     ceph,
     chassis,
     compute,
     console,
-    database_plugin,
     external_stores,
     initiator,
     messaging,
     migration,
     network,
+    node_programs,
     openstack,
     ovn,
     own_files,
 )
 from quorate.services.chassis import CONTROLLER, SWITCH
+from quorate.services.node_programs import launcher
 from quorate.services.openstack import Service, Settings
 from quorate.services.own_settings import Default
 from quorate.services.parts import File, Part, Secret, Unit, join
@@ -40,8 +40,6 @@ LIBVIRT = "libvirtd.service"
 COMPUTE = "nova-compute.service"
 PROGRAM = "/usr/lib/quorate/compute_node.py"
 """nova-compute, which waits for the controllers."""
-PATCHES = ("compute_identity", "snapshot_locations")
-"""Modules of `quorate.node` that only this program imports."""
 METADATA = "neutron-ovn-metadata-agent.service"
 UNITS = (
     *migration.UNITS,
@@ -98,9 +96,7 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         *_nova(host, cluster),
         *migration.files(host, LIBVIRT, cluster),
         messaging.FAILOVER,
-        compute.neutron_retries((COMPUTE,)),
-        *(File(f"{database_plugin.FOLDER}/{name}.py", (node.source(name),), restarts=(COMPUTE,)) for name in PATCHES),
-        File(PROGRAM, (node.source("compute_node"),), mode=0o755, restarts=(COMPUTE,)),
+        launcher(PROGRAM, "patches/compute_node", restarts=(COMPUTE,)),
         File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),
         File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT,), restarts=(METADATA,)),
@@ -172,7 +168,7 @@ RuntimeDirectory=nova
 RuntimeDirectoryPreserve=yes
 # The prefix of its reply queues.
 Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=nova-compute
-Environment=PYTHONPATH={database_plugin.FOLDER}
+Environment=PYTHONPATH={node_programs.FOLDER}
 # Nova's default is KVM.
 ExecStart=/bin/sh -c '[ -e /dev/kvm ] || export OS_LIBVIRT__VIRT_TYPE=qemu; \\
     exec {PROGRAM} --config-file {compute.CONFIG}'

@@ -4,13 +4,13 @@ Its data is in SQL, and in keys that are the same on all nodes. `quorate.converg
 the catalogue.
 """
 
-from quorate import node
 from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
+from quorate.services.node_programs import launcher
 from quorate.services.openstack import Program, Service
 from quorate.services.oslo import Own
 from quorate.services.own_settings import Default
-from quorate.services.parts import Endpoint, File, KeyRepository, Part
+from quorate.services.parts import Endpoint, KeyRepository, Part
 
 NAME = "identity"
 PORT = 5000
@@ -94,7 +94,7 @@ def _service(identity: Api, cluster: Cluster) -> Service:
             "oslo_messaging_notifications": {"driver": "noop"},
         },
         programs=(Program("api", UNIT, "keystone", wsgi=ENTRY, port=PORT),),
-        files=(File(ENTRY, (node.source("identity_api"),), restarts=(UNIT,)),),
+        files=(launcher(ENTRY, "patches/identity_api", restarts=(UNIT,)),),
         schemas=(openstack.schema(NAME, "keystone", identity.on, migrate, "keystone", revisions),),
         keys=(
             KeyRepository(TOKEN_KEYS, TOKENS, "keystone:keystone", identity.on, max_keys=MAX_KEYS),

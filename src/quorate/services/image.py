@@ -2,8 +2,8 @@
 
 With the store `drbd` the images are on a volume of their own, and Glance is active on the node that has it mounted.
 Glance runs on both hosts all the time. A takeover moves the file system and starts no Python program
-(`quorate.node.image_api`). HAProxy finds the active node by its health checks. If Glance can't run on the active node,
-the volume moves to the other one.
+(`quorate.node.patches.image_api`). HAProxy finds the active node by its health checks. If Glance can't run on the
+active node, the volume moves to the other one.
 
 Glance reports an image as stored after writing it, without a flush (glance_store's file system driver has no fsync). So
 the volume is mounted with `sync`: each write is on both disks before it returns.
@@ -20,11 +20,11 @@ no acknowledged write is dropped.
 
 from dataclasses import replace
 
-from quorate import node
 from quorate.cluster.model import Cluster, Image, Use
 from quorate.services import ceph, database, external_stores, front, openstack
 from quorate.services.backup_schedule import image_schedule
 from quorate.services.before_stop import before_stop
+from quorate.services.node_programs import launcher
 from quorate.services.only_on import only_on
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.oslo import Own
@@ -211,7 +211,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
         packages=(*client, *(database.IMAGE_BACKUP_PACKAGES if saved else ())),
         files=(
             File(PASTE, (PIPELINE,), restarts=(api.unit,)),
-            File(ENTRY, (node.source("image_api"),), restarts=(api.unit,)),
+            launcher(ENTRY, "patches/image_api", restarts=(api.unit,)),
             *(ceph.files("images", "glance", (api.unit,), cluster) if "images" in cluster.ceph_uses else ()),
         ),
         schemas=(

@@ -17,7 +17,7 @@ cinder-volume. Servers write through the address only, so a failover takes as lo
 
 from quorate.cluster.model import BlockStorage, Cluster
 from quorate.services import initiator
-from quorate.services.agents import agent_files
+from quorate.services.agents import python_agent
 from quorate.services.floating_address import floating_address
 from quorate.services.links import network_of
 from quorate.services.parts import (
@@ -62,7 +62,7 @@ def blueprint(block_storage: BlockStorage, program: str, cluster: Cluster) -> Pa
                     (
                         initiator.LVM_SETTINGS,
                         File("/etc/modules-load.d/quorate-iscsi.conf", (MODULES,)),
-                        *agent_files("iscsi-targets"),
+                        python_agent("iscsi-targets"),
                     ),
                 ),
                 # It restores the same file at boot, and removes all targets at shutdown.

@@ -20,7 +20,7 @@ from collections.abc import Iterable
 from ipaddress import IPv4Interface
 
 from quorate.cluster.model import Cluster, Network
-from quorate.services.agents import module_files, shell_agent
+from quorate.services.agents import python_agent, shell_agent
 from quorate.services.parts import AttributeRule, Clone, Constraint, Operation, Part, Primitive
 from quorate.services.slow_nodes import interval, stretched
 
@@ -33,9 +33,9 @@ LINK_SCORE = 2000
 """The score of a dead link, negative or positive."""
 
 INTERVAL = 2
-"""Seconds between two checks of the links, as in `quorate.node.links`."""
+"""Seconds between two checks of the links, as in `quorate.node.agents.links`."""
 SILENCE = 1
-"""Seconds without an answer after which a check reports a dead link, as in `quorate.node.links`."""
+"""Seconds without an answer after which a check reports a dead link, as in `quorate.node.agents.links`."""
 DAMPENING = 5
 """Seconds that Pacemaker waits for further changes of an attribute before it reacts.
 
@@ -92,7 +92,7 @@ def blueprint(cluster: Cluster, constraints: Iterable[Constraint]) -> Part:
         ),
     )
     return Part(
-        files=dict.fromkeys(cluster.nodes, (*module_files("ocf", "links"), shell_agent("links"))),
+        files=dict.fromkeys(cluster.nodes, (python_agent("links.py"), shell_agent("links"))),
         resources=(Clone(WATCHERS, watcher, meta={"interleave": "true"}),),
     )
 

@@ -12,8 +12,8 @@ queue's replicas has it on disk. Clients know all brokers, so no address moves.
   Khepri ("How Khepri approaches failure recovery"). On a node without Corosync's quorum Pacemaker stops everything, or
   the node is fenced.
 - One broker creates the cluster. `apply` marks it, once, when no broker has data. Every other broker without data waits
-  until one runs, and joins it (`quorate.node.find_peer`). A broker that lost its data, for example with its disk, joins
-  again as the same member.
+  until one runs, and joins it (`quorate.node.units.find_peer`). A broker that lost its data, for example with its disk,
+  joins again as the same member.
 - After a restart a broker knows its replica of a queue only if Ra's directory on disk lists it. That is written half a
   second to a second after the queue's declaration (`auto_save` in ra_directory.erl). If a majority of the brokers loses
   power before, the queue may come back empty or without a leader (rabbitmq-server issue 15725).
@@ -30,15 +30,14 @@ listens on the loopback address only.
 from collections.abc import Mapping
 from ipaddress import IPv4Address
 
-from quorate import node
 from quorate.cluster.model import Cluster, Messaging
-from quorate.services import database, database_plugin, rabbitmq, rabbitmq_settings
+from quorate.services import database, node_programs, rabbitmq, rabbitmq_settings
 from quorate.services.floating_address import floating_address
 from quorate.services.links import avoid_dead_link, network_of
+from quorate.services.node_programs import launcher
 from quorate.services.only_on import only_on
 from quorate.services.parts import (
     Clone,
-    File,
     Listener,
     Operation,
     Order,
@@ -128,7 +127,7 @@ def transport(cluster: Cluster) -> tuple[str | Secret, ...]:
     return (*url, f"/\n{TRANSPORT}")
 
 
-FAILOVER = File(f"{database_plugin.FOLDER}/sitecustomize.py", (node.source("broker_failover"),))
+FAILOVER = launcher(f"{node_programs.FOLDER}/sitecustomize.py", "patches/broker_failover")
 """For all clients of the brokers, with its folder in PYTHONPATH. They load it at their next start."""
 
 TRANSPORT = f"""

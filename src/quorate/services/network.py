@@ -6,19 +6,18 @@ no agents that connect to Neutron, so there is no RPC server.
 
 from collections.abc import Collection
 
-from quorate import node
 from quorate.cluster.model import Cluster, NetworkService, ProviderNetwork
-from quorate.services import chassis, database_plugin, openstack, ovn
+from quorate.services import chassis, openstack, ovn
+from quorate.services.node_programs import launcher
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.own_settings import Default
-from quorate.services.parts import Endpoint, File, Part, join
+from quorate.services.parts import Endpoint, Part, join
 
 NAME = "network"
 PORT = 9696
 CONFIG = "/etc/neutron/neutron.conf"
 ENTRY = "/usr/lib/quorate/network_api.py"
 WORKERS = "/usr/lib/quorate/network_workers.py"
-RESOLVERS = f"{database_plugin.FOLDER}/guest_resolvers.py"
 USUAL_MTU = 1500
 PACKAGES = "/usr/lib/python3/dist-packages/neutron"
 
@@ -54,9 +53,8 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         programs=(api, workers),
         packages=("neutron-common",),
         files=(
-            File(ENTRY, (node.source("network_api"),), restarts=(api.unit,)),
-            File(WORKERS, (node.source("network_workers"),), mode=0o755, restarts=(workers.unit, api.unit)),
-            File(RESOLVERS, (node.source("guest_resolvers"),), restarts=(workers.unit, api.unit)),
+            launcher(ENTRY, "patches/network_api", restarts=(api.unit,)),
+            launcher(WORKERS, "patches/network_workers", restarts=(workers.unit, api.unit)),
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "neutron", network.on, migrate, "neutron", revisions),),

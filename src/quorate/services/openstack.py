@@ -5,9 +5,9 @@ systemd the others beside it (`quorate.services.programs`). APIs are WSGI applic
 keep no state. After the failure of a node clients wait until HAProxy notices it, and also for the database if that was
 on the same node.
 
-- A service doesn't fail because its database does. Requests wait for the database (`quorate.node.database_plugin`).
-  Orders between services are advisory, so no service restarts because another one did. The agent
-  `ocf:quorate:openstack-api` tolerates late answers while the database is down.
+- A service doesn't fail because its database does. Requests wait for the database
+  (`quorate.node.patches.database_plugin`). Orders between services are advisory, so no service restarts because another
+  one did. The agent `ocf:quorate:openstack-api` tolerates late answers while the database is down.
 - The units replace Debian's. Those call shell scripts of the init system, and start a database and a broker on the same
   host.
 - Passwords are in files that only root and the service's group can read, never on a command line.
@@ -18,14 +18,14 @@ import re
 from dataclasses import replace
 from itertools import takewhile
 
-from quorate import node
 from quorate.cluster.findings import Problem
 from quorate.cluster.model import Api, Cluster, Database
 from quorate.services import database_plugin, memcached, messaging, own_files
-from quorate.services.agents import agent_files
+from quorate.services.agents import python_agent
 from quorate.services.before_stop import before_stop
 from quorate.services.database import started_first
 from quorate.services.front import INTERNAL_CA, check_interval
+from quorate.services.node_programs import launcher
 from quorate.services.only_on import only_on
 from quorate.services.oslo import Ini, merged
 from quorate.services.own_settings import Default
@@ -156,14 +156,14 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
     notice = str(check_interval(cluster, moves=_moves(service)) + 1)
     files = (
         File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini),), restarts=restarts),
-        *agent_files("openstack-api"),
+        python_agent("openstack-api"),
         *(before_stop(resource, "drain.sh", str(program.port), notice) if program.wsgi and not is_worker else ()),
         *database_plugin.FILES,
         *((messaging.FAILOVER,) if service.messaging else ()),
-        *((File(HANG_TIMER, (node.source("hang_timer"),), mode=0o755),) if is_worker else ()),
+        *((launcher(HANG_TIMER, "patches/hang_timer"),) if is_worker else ()),
         File(CA, (Secret("tls-ca"),)),
     )
-    shared = File(SHARED_MEMORY, (node.source("shared_memory"),))
+    shared = launcher(SHARED_MEMORY, "patches/shared_memory")
     own = {
         host: (File(ini, (uwsgi(service, program, host, cluster),), restarts=restarts), shared)
         for host in on
@@ -319,7 +319,7 @@ def sql(service: str, name: str, cluster: Cluster) -> dict[str, str | Text]:
 
     oslo.db tests a connection before each use. A connection is replaced after ten seconds. `max_retries` is only for
     the first connection of a process. With the default, ten attempts, a program would be busy for minutes. The plugin
-    repeats attempts for all connections (`quorate.node.database_plugin`).
+    repeats attempts for all connections (`quorate.node.patches.database_plugin`).
     """
     database = _database(cluster)
     where = f"@{database.vip.ip}:{database.port}/{name}?charset=utf8"

@@ -6,7 +6,7 @@ Neutron. A write is acknowledged once two servers have it on disk. Clients know 
 three northds the one with the lock works.
 
 The servers elect a leader and need no cluster manager. So systemd runs them, and starts each again when it ends.
-Debian's `ovn-central.service` starts the others. `quorate.node.ovn_database` makes their files.
+Debian's `ovn-central.service` starts the others. `quorate.node.units.ovn_database` makes their files.
 
 Servers and clients keep OVSDB's inactivity probe of 5 s. A server frees the lock of a dead northd after two such
 periods, so with the 60 s of other deployers no port would come up for two minutes after a power cut. That is expected,
@@ -19,8 +19,8 @@ databases controls all networks. Hypervisors need one, too.
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from quorate import node
 from quorate.cluster.model import Cluster, NetworkService
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File, Listener, Part, Reach, Secret, Unit
 
 CENTRAL = "ovn-central.service"
@@ -122,7 +122,7 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
 
 def _files(host: str, network: NetworkService, cluster: Cluster) -> Iterable[File]:
     restarts = (CENTRAL,)
-    yield File(CREATE, (node.source("ovn_database"),), mode=0o755)
+    yield launcher(CREATE, "units/ovn_database")
     yield File(_drop_in(CENTRAL), (_central(),), restarts=restarts)
     for database in DATABASES:
         yield File(_drop_in(database.unit), (_server(database, host, network, cluster),), restarts=restarts)

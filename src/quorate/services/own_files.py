@@ -1,7 +1,7 @@
 """A site's own files for an OpenStack service: policies, certificates, logos, settings of Keystone's domains.
 
 They go into the service's folder in `/etc`. Each host has a list of them, and of the files that have nothing but own
-settings. So `apply` knows which files to remove when they have left the cluster file (`quorate.node.own_files`).
+settings. So `apply` knows which files to remove when they have left the cluster file (`quorate.node.tasks.own_files`).
 """
 
 from collections.abc import Container, Iterable, Iterator, Mapping

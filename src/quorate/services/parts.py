@@ -319,7 +319,7 @@ class Schema:
     comes_first: bool = False
     """Whether these resources fail without the tables. They enter the cluster after the first migration."""
     fill: tuple[str, ...] = ()
-    """A command that loads standard content into new tables. `quorate.node.inspect_sql.FILLED` needs an entry."""
+    """A command that loads standard content into new tables. `quorate.node.inspection.sql.FILLED` needs an entry."""
 
 
 @dataclass(frozen=True)

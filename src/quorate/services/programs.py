@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from quorate.cluster.model import SINGLE_THREADED_PROCESSES, Cluster
-from quorate.services import database_plugin, oslo
+from quorate.services import database_plugin, node_programs, oslo
 from quorate.services.before_stop import leaving
 from quorate.services.oslo import Own
 from quorate.services.parts import Account, Endpoint, File, KeyRepository, Schema
@@ -20,7 +20,7 @@ Settings = oslo.Settings
 
 START_TIMEOUT = 90
 """Seconds. Python loads about two thousand modules. That takes a second or two, and ten on a lab node. A start that
-takes longer goes on beside the cluster's other actions (`quorate.node.openstack_api`)."""
+takes longer goes on beside the cluster's other actions (`quorate.node.agents.openstack_api`)."""
 LONGEST_START = 900
 """Seconds until systemd ends a program that doesn't get ready. In the lab, Neutron took over four minutes beside the
 first starts of all other services."""
@@ -41,9 +41,9 @@ more cores. More requests would need more connections to the database."""
 FOURTH_PROCESSOR = "/sys/devices/system/cpu/cpu3"
 """A small host doesn't have it."""
 SHARED_MEMORY = "/usr/lib/quorate/shared_memory.py"
-"""The path of `quorate.node.shared_memory`."""
+"""The path of `quorate.node.patches.shared_memory`."""
 HANG_TIMER = "/usr/lib/quorate/hang_timer.py"
-"""The path of `quorate.node.hang_timer`."""
+"""The path of `quorate.node.patches.hang_timer`."""
 THREADS = 16
 """Threads per process. A thread waits for SQL most of the time."""
 RESERVED_THREADS = 2
@@ -278,7 +278,7 @@ def _environment(service: Service, program: Program) -> Iterator[str]:
         patience = f"connect_timeout=1&read_timeout=10&write_timeout=10&{database_plugin.PARAMETER}"
         yield f"OS_{section.upper()}__CONNECTION_PARAMETERS={patience}"
     if service.databases:
-        yield f"PYTHONPATH={database_plugin.FOLDER}"
+        yield f"PYTHONPATH={node_programs.FOLDER}"
     if service.messaging:
         # The prefix of its reply queues. The default is the program's name, which is uWSGI for every API.
         yield f"OS_OSLO_MESSAGING_RABBIT__PROCESSNAME={program.unit.removesuffix('.service')}"

@@ -5,10 +5,10 @@ A broker is one RabbitMQ server. `quorate.services.messaging` decides where brok
 
 import posixpath
 
-from quorate import node
 from quorate.cluster.model import Cluster, Messaging
 from quorate.services import rabbitmq_settings
-from quorate.services.agents import UNIT_SECTION, agent_files
+from quorate.services.agents import UNIT_SECTION, python_agent
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File, Secret
 
 UNIT = "rabbitmq-server.service"
@@ -155,13 +155,13 @@ def files(host: str, messaging: Messaging, cluster: Cluster) -> tuple[File, ...]
             f"/etc/systemd/system/{UNIT}.d/quorate.conf",
             (DROP_IN, "" if single else _find_peer_first(host, messaging, cluster)),
         ),
-        *([] if single else [File(FIND_PEER, (node.source("find_peer"),), mode=0o755)]),
+        *([] if single else [launcher(FIND_PEER, "units/find_peer")]),
         File(
             "/etc/systemd/system/epmd.socket.d/quorate.conf",
             (_port_mapper(distribution(host, messaging, cluster)),),
             restarts=("epmd.socket",),
         ),
-        *agent_files("rabbitmq", "files"),
+        python_agent("rabbitmq"),
     )
 
 

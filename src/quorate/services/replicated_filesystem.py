@@ -5,7 +5,7 @@ and mounts the file system there. Three settings together prevent the loss of an
 
 - protocol C: a write is acknowledged once it is on both disks;
 - `fencing resource-and-stonith`: a primary that loses its peer freezes until `fence-peer` has ensured, with a majority
-  of the cluster, that the peer can't be promoted (`quorate.node.fence_peer` explains why this is safe);
+  of the cluster, that the peer can't be promoted (`quorate.node.agents.fence_peer` explains why this is safe);
 - `after-sb-* disconnect`: after a split brain DRBD discards no data by itself.
 
 DRBD detaches a disk that fails. A disk that hangs returns neither data nor errors, and DRBD keeps it. So the agent
@@ -14,9 +14,9 @@ can't be killed. A monitor that reads from the disk isn't an alternative: it wou
 or need a long time-out.
 """
 
-from quorate import node
 from quorate.cluster.model import Cluster, Use
-from quorate.services.agents import module_files, shell_agent
+from quorate.services.agents import python_agent, shell_agent
+from quorate.services.node_programs import launcher
 from quorate.services.only_on import only_on
 from quorate.services.parts import (
     Clone,
@@ -76,10 +76,10 @@ def replicated_filesystem(volume: Volume, cluster: Cluster, mount: Primitive | N
             volume.hosts,
             (
                 # Before the resource file, which may use new actions of the handler.
-                File(HANDLER, (node.source("fence_peer"),), mode=0o755),
+                launcher(HANDLER, "agents/fence_peer"),
                 File(f"/etc/drbd.d/{volume.name}.res", drbd_resource(volume, cluster), mode=0o600),
                 File("/etc/modules-load.d/quorate-drbd.conf", ("drbd\n",)),
-                *module_files("ocf", "backing_disk"),
+                python_agent("backing_disk.py"),
                 shell_agent("backing-disk"),
                 shell_agent("drbd"),
                 shell_agent("filesystem"),

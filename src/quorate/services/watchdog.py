@@ -1,11 +1,11 @@
-"""A watchdog on each host with `watched` units, such as OVN, memcached and libvirt (`quorate.node.watchdog`).
+"""A watchdog on each host with `watched` units, such as OVN, memcached and libvirt (`quorate.node.units.watchdog`).
 
 Pacemaker doesn't manage these units, so no monitor would notice a suspended process.
 """
 
 from collections.abc import Mapping, Sequence
 
-from quorate import node
+from quorate.services.node_programs import launcher
 from quorate.services.parts import File, Part, Unit
 
 UNIT, PROGRAM = "quorate-watchdog.service", "/usr/lib/quorate/watchdog"
@@ -39,6 +39,6 @@ ProtectSystem=strict
 WantedBy=multi-user.target
 """
     return (
-        File(PROGRAM, (node.source("watchdog"),), mode=0o755, restarts=(UNIT,)),
+        launcher(PROGRAM, "units/watchdog", restarts=(UNIT,)),
         File(f"/etc/systemd/system/{UNIT}", (text,), restarts=(UNIT,)),
     )

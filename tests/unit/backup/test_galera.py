@@ -23,7 +23,8 @@ from tests.waiting import await_that
 from quorate.backup import logs, replay
 from quorate.backup.signed import Unusable
 from quorate.cli.site import Site
-from quorate.node import galera_servers, galera_state
+from quorate.node.galera import servers as galera_servers
+from quorate.node.galera import state as galera_state
 from quorate.services import galera
 from quorate.services.backup_schedule import RESULT
 

@@ -1,6 +1,5 @@
 """Backups, retention and `--at latest` through random histories with damage, rebuilds and restores."""
 
-import sys
 from dataclasses import dataclass, replace
 
 from hypothesis import settings
@@ -9,11 +8,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, 
 
 from quorate.backup import lost
 from quorate.backup.catalogue import Backup, Unusable, new_name
-from quorate.node import installations
-
-sys.modules.setdefault("installations", installations)  # on a node, both are in the same folder
-
-from quorate.node import retention  # noqa: E402
+from quorate.node.backups import installations, retention
 
 DAY = 86400
 

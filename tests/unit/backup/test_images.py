@@ -21,7 +21,7 @@ from quorate.backup.signed import Unusable, seal, unseal
 from quorate.backup.targets import Target
 from quorate.errors import HostError
 from quorate.hosts import Endpoint, Hosts
-from quorate.node import source
+from quorate.node import program
 
 FIRST, SECOND = "1b4e28ba-2fa1-11d2-883f-0016d3cca427", "6fa459ea-ee8a-3ca4-894e-db77e160355e"
 LARGE = os.urandom(3 << 20)
@@ -172,6 +172,6 @@ def test_images_that_are_not_mounted(sshd: Sshd, folder: Path, target: Target, k
 def test_the_list_needs_no_other_program(folder: Path) -> None:
     """Otherwise a host without age counts as one that doesn't have the images."""
     request = json.dumps({"do": "list", "folder": str(folder), "mount": "/"})
-    command = [sys.executable, "-c", source("images")]
+    command = [sys.executable, "-c", program("backups/images")]
     done = subprocess.run(command, input=f"{request}\n", env={"PATH": ""}, capture_output=True, text=True, check=True)
     assert json.loads(done.stdout).keys() == {FIRST, SECOND}

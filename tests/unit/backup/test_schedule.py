@@ -11,7 +11,7 @@ from pathlib import Path
 
 import boto3
 import pytest
-from tests import mariadb
+from tests import mariadb, node_package
 from tests.mariadb import Server
 from tests.programs import need
 from tests.unit.backup.conftest import ROWS, options
@@ -27,7 +27,7 @@ from quorate.cli.site import Site
 from quorate.cluster.backup_places import parse
 from quorate.converge.files import write
 from quorate.credentials import age
-from quorate.node import installations
+from quorate.node.backups import installations
 from quorate.services.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT, VERIFIED_RESULT
 
 __all__ = ["s3"]
@@ -40,8 +40,10 @@ class Node:
 
     def __init__(self, folder: Path, site: Site, socket: Path, host: str = "a") -> None:
         self.folder, self.site = folder, site
-        for file in site.design.hosts[host].files:
-            if file.path.startswith((FOLDER, PROGRAMS)):
+        files = site.design.hosts[host].files
+        node_package.install(folder, *(file for file in files if file.path.startswith(PROGRAMS)))
+        for file in files:
+            if file.path.startswith(FOLDER):
                 path = self.path(file.path)
                 path.parent.mkdir(parents=True, exist_ok=True)
                 path.write_bytes(write(host, file, site.secret).content)

@@ -24,8 +24,8 @@ from quorate.backup.signed import Unusable
 from quorate.backup.targets import Target
 from quorate.cli.backup_target import open_target
 from quorate.cli.site import Site
-from quorate.node.changes import Log, Part, Position, missing
-from quorate.services.backup_schedule import LOGS_RESULT, PROGRAMS
+from quorate.node.backups.changes import Log, Part, Position, missing
+from quorate.services.backup_schedule import LOGS_RESULT
 
 __all__ = ["s3", "site"]
 
@@ -51,7 +51,7 @@ def target_of(site: Site) -> Target:
 
 def patch(node: Node, program: str, old: str, new: str) -> None:
     """Changes a constant of a program."""
-    path = node.path(f"{PROGRAMS}/{program}.py")
+    [path] = node.folder.glob(f"**/node/backups/{program}.py")
     text = path.read_text()
     assert old in text
     path.write_text(text.replace(old, new))

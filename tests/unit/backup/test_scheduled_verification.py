@@ -9,6 +9,7 @@ from tests.unit.backup.conftest import ROWS, scratch_of
 from tests.unit.backup.test_schedule import Node, found, site
 
 from quorate.cli.backup_target import open_target
+from quorate.services import node_programs
 from quorate.services.backup_schedule import PROGRAMS, RESULT, VERIFIED_RESULT
 
 __all__ = ["site"]
@@ -68,7 +69,9 @@ def test_one_backup_is_verified_each_week(tmp_path, site, server, sshd):
 def test_a_failure_is_reported_and_leaves_no_data(tmp_path, site, server, damage, message):
     node = Node(tmp_path / "a", site, server.socket)
     node.path(f"{PROGRAMS}/damaging.py").write_text(f"""\
-import os, sys, scheduled_backup
+import os, sys
+sys.path.insert(0, "{node.path(node_programs.FOLDER)}")
+from quorate.node.backups import scheduled_backup
 def make(*arguments, real=scheduled_backup.make):
     made = real(*arguments)
     data = os.path.join({str(tmp_path)!r}, "vault/small", made["name"], "database.age")

@@ -27,6 +27,7 @@ from quorate.hosts.facts import (
     UnitState,
     VolumeGroup,
 )
+from quorate.services import node_programs
 
 FILE = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: drbd, on: [ctl1, ctl2]}}\n"
 CLUSTER: Cluster = load(FILE, "lab.yaml")
@@ -67,7 +68,7 @@ def _host(name: str) -> HostState:
         file.path: FileState(
             hashlib.sha256(write(name, file, secret).content).hexdigest(), file.mode, file.owner, file.group
         )
-        for file in wanted.files
+        for file in (*node_programs.package(), *wanted.files)
     }
     holds_data = any(name in volume.hosts for volume in DESIGN.volumes)
     return HostState(

@@ -13,7 +13,7 @@ from quorate.design import corosync, work_out
 from quorate.errors import Refused
 from quorate.hosts import Endpoint, Result, Unreachable
 from quorate.hosts.facts import CommandOutput, DrbdState, FileState, HostState
-from quorate.node.inspect import corosync_addresses
+from quorate.node.inspection.host import corosync_addresses
 
 NODES = ("ctl1", "ctl2", "ctl3")
 BEFORE = load(b"cluster: lab\nnodes: [ctl1, ctl2, ctl3, ctl4]\nservices: {database: {on: [ctl1, ctl4]}}\n", "lab.yaml")

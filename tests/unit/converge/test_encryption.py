@@ -22,7 +22,8 @@ from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names, read_pair
 from quorate.hosts.facts import HostState
 from quorate.hosts.inspection import host_state
-from quorate.node import inspect, inspect_sql
+from quorate.node.inspection import host as inspect
+from quorate.node.inspection import sql as inspect_sql
 from quorate.services import database
 from quorate.services.parts import Schema
 

@@ -13,7 +13,7 @@ from quorate.converge.step import Phase
 from quorate.design import Design, work_out
 from quorate.hosts import Result
 from quorate.hosts.facts import HostState, OwnFile
-from quorate.node import inspect_files
+from quorate.node.inspection import files as inspect_files
 
 NODES = "cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: "
 WHOLE = (

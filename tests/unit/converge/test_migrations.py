@@ -16,7 +16,7 @@ from quorate.converge.migrations import Migrate
 from quorate.errors import HostError, Refused
 from quorate.hosts import CommandFailed, Result
 from quorate.hosts.facts import CommandOutput, HostState, Revisions
-from quorate.node.inspect_sql import UNFINISHED
+from quorate.node.inspection.sql import UNFINISHED
 from quorate.services.parts import Schema
 
 from .settled import MONITOR

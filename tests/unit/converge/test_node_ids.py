@@ -11,7 +11,7 @@ from quorate.converge.files import WriteCorosyncConf
 from quorate.converge.plan import steps
 from quorate.design import work_out
 from quorate.hosts.facts import FileState, HostState
-from quorate.node.inspect import corosync_nodes
+from quorate.node.inspection.host import corosync_nodes
 
 from .settled import secret
 

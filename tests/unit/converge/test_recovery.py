@@ -11,7 +11,7 @@ from quorate.errors import HostError, Refused
 from quorate.hosts import Result, Unreachable
 from quorate.hosts.facts import CommandOutput, DrbdState, HostState
 from quorate.hosts.generations import Generations, Relation
-from quorate.node.fence_peer import constraint
+from quorate.node.agents.fence_peer import constraint
 
 from .settled import DESIGN, settled
 

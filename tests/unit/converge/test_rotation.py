@@ -37,7 +37,7 @@ def keys_state(held: Mapping[int, str], written: float = LONG_AGO) -> KeysState:
 
 @dataclass
 class World:
-    """The keys of the hosts and the operator. Keys change one by one, as in `node/keys.py`."""
+    """The keys of the hosts and the operator. Keys change one by one, as in `node/tasks/keys.py`."""
 
     ring: KeyRing
     hosts: dict[str, dict[int, str]]

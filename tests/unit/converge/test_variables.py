@@ -23,7 +23,8 @@ from quorate.errors import Refused
 from quorate.hosts import Result
 from quorate.hosts.facts import HostState
 from quorate.hosts.inspection import host_state
-from quorate.node import inspect, inspect_sql
+from quorate.node.inspection import host as inspect
+from quorate.node.inspection import sql as inspect_sql
 from quorate.services import database, database_settings
 
 

@@ -10,7 +10,7 @@ from quorate.converge import volume_stores
 from quorate.converge.files import WriteFile
 from quorate.hosts.facts import Request
 from quorate.hosts.inspection import host_state
-from quorate.node import inspect
+from quorate.node.inspection import host as inspect
 
 
 @pytest.mark.parametrize(

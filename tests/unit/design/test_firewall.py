@@ -13,7 +13,7 @@ from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
 from quorate.design.firewall import RULES, filters, rules
-from quorate.node.firewall import BLOCK
+from quorate.node.units.firewall import BLOCK
 from quorate.services.parts import Listener, Reach
 
 NODE, OTHER, OUTSIDER, ROUTED = "10.20.0.11", "10.20.0.12", "10.20.0.77", "10.99.0.1"

@@ -10,7 +10,7 @@ from quorate.hosts.facts import GaleraState, HostState
 from quorate.live import State, interpret, unmet
 from quorate.live.readiness import CHOICES
 from quorate.live.reading import requests
-from quorate.node.galera_start import DIVERGED
+from quorate.node.galera.start import DIVERGED
 
 from .test_reading import answers
 

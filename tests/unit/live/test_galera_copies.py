@@ -7,7 +7,7 @@ import pytest
 from quorate.errors import Refused
 from quorate.hosts.facts import GaleraState
 from quorate.live.galera_copies import examine
-from quorate.node.galera_start import DAMAGED
+from quorate.node.galera.start import DAMAGED
 
 from .test_galera import SYNCED, design, state  # noqa: F401  a fixture
 

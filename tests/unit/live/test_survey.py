@@ -22,7 +22,7 @@ CONF = (BY_HAND / "corosync.conf").read_text()
 
 
 def answer(name: str, **more: Any) -> dict[str, Any]:
-    """The answer of `node/survey.py` on a node."""
+    """The answer of `node/inspection/survey.py` on a node."""
     conf = {"mode": 0o644, "owner": "root", "sha256": "a", "text": CONF}
     key = {"mode": 0o400, "owner": "root", "sha256": "k", "text": None}
     said: dict[str, Any] = {

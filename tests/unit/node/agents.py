@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 from lxml import etree
+from tests.node_package import write_modules
 from tests.programs import need
 
 from quorate.node import source
@@ -63,7 +64,7 @@ esac
 
 @dataclass(frozen=True)
 class Agent:
-    """An agent in a folder with `ocf.py`, as on a node. A call runs an action, as Pacemaker does."""
+    """An agent in a folder with its modules. A call runs an action, as Pacemaker does."""
 
     path: Path
     variables: Mapping[str, str]
@@ -128,11 +129,10 @@ def running(agent: Agent, folder: Path) -> int:
 def installed(folder: Path, program: str, **environment: str) -> Agent:
     """Installs an agent in a folder, with the modules that agents import."""
     # Without this folder, an agent always asks `systemctl` for the state of its unit.
-    groups = source("ocf").replace('"/sys/fs/cgroup/system.slice"', repr(f"{folder}/control-groups"))
-    (folder / "ocf.py").write_text(groups)
-    (folder / "files.py").write_text(source("files"))
+    groups = source("agents/ocf").replace('"/sys/fs/cgroup/system.slice"', repr(f"{folder}/control-groups"))
+    write_modules(folder, f"agents/{program}", {"agents/ocf": groups})
     path = folder / program.replace("_", "-")
-    path.write_text(source(program))
+    path.write_text(source(f"agents/{program}"))
     usual = {
         "PATH": f"{folder}/bin:{os.environ['PATH']}",
         "TMPDIR": os.environ["TMPDIR"],
@@ -144,7 +144,7 @@ def installed(folder: Path, program: str, **environment: str) -> Agent:
 
 def installed_script(folder: Path, program: str, replaced: Mapping[str, str], **environment: str) -> Agent:
     """Installs an agent that is a shell script, with other values for some of its texts."""
-    text = source(f"{program}.sh")
+    text = source(f"agents/{program}.sh")
     for old, new in replaced.items():
         assert old in text
         text = text.replace(old, new)

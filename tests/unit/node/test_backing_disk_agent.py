@@ -56,9 +56,12 @@ def drbd(tmp_path: Path) -> Callable[[dict[str, object]], None]:
 def run(tmp_path: Path) -> Agent:
     """The agent as on a node, except for the path of /proc/drbd."""
     python = installed(tmp_path, "backing_disk", HA_RSCTMP=str(tmp_path / "run"), OCF_RESKEY_patience="1")
-    module = source("backing_disk").replace('"/proc/drbd"', repr(str(tmp_path / "drbd")))
+    module = source("agents/backing_disk").replace('"/proc/drbd"', repr(str(tmp_path / "drbd")))
     (tmp_path / "backing_disk.py").write_text(module)
-    script(python.path, source("backing_disk.sh").replace("/proc/drbd", str(tmp_path / "drbd")))
+    script(
+        python.path,
+        source("agents/backing_disk.sh").replace("-IS", "-ESs").replace("/proc/drbd", str(tmp_path / "drbd")),
+    )
     return Agent(python.path, {**python.variables, "OCF_RESOURCE_INSTANCE": "disk"}, ("/bin/sh",))
 
 

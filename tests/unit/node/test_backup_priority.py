@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from quorate.node import backup
+from quorate.node.backups import backup
 
 
 @pytest.fixture

@@ -6,8 +6,9 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from tests import node_package
 
-from quorate.services import database_plugin, messaging
+from quorate.services import messaging
 
 CLIENT = """
 import contextlib, sys, kombu
@@ -21,11 +22,9 @@ for _ in range(3):
 @pytest.mark.needs("/usr/lib/python3/dist-packages/kombu")
 @pytest.mark.parametrize("is_installed", [True, False])
 def test_the_next_broker_is_tried(is_installed: bool, tmp_path: Path) -> None:
-    file = messaging.FAILOVER
-    if is_installed:
-        (tmp_path / Path(file.path).relative_to(database_plugin.FOLDER)).write_text("".join(map(str, file.content)))
+    folder = node_package.install(tmp_path, messaging.FAILOVER) if is_installed else tmp_path
     with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
         ports = [str(each.getsockname()[1]) for each in (first, second)]
-        subprocess.run(["/usr/bin/python3", "-c", CLIENT, *ports], env={"PYTHONPATH": str(tmp_path)}, check=True)
+        subprocess.run(["/usr/bin/python3", "-c", CLIENT, *ports], env={"PYTHONPATH": str(folder)}, check=True)
         tried, _, _ = select.select([first, second], [], [], 0)
         assert tried == ([first, second] if is_installed else [first])

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from tests.certificates import issue, of_server
 
-from quorate.node import owner
-from quorate.node.catalogue import Identity, account, register
+from quorate.node.shared import owner
+from quorate.node.tasks.catalogue import Identity, account, register
 
 
 class Keystone(HTTPServer):

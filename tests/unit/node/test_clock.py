@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.node import clock
+from quorate.node.faults import clock
 
 STARTED = 1795417956.0
 
@@ -29,9 +29,9 @@ class Wall:
 def wall(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Wall:
     wall = Wall()
     monkeypatch.setattr(clock, "BOOT_TIME_FILE", str(tmp_path / "boot-time"))
-    monkeypatch.setattr("quorate.node.clock.time.clock_gettime", wall.boot)
-    monkeypatch.setattr("quorate.node.clock.time.clock_settime", wall.put)
-    monkeypatch.setattr("quorate.node.clock.time.time", wall.read)
+    monkeypatch.setattr("quorate.node.faults.clock.time.clock_gettime", wall.boot)
+    monkeypatch.setattr("quorate.node.faults.clock.time.clock_settime", wall.put)
+    monkeypatch.setattr("quorate.node.faults.clock.time.time", wall.read)
     return wall
 
 
@@ -55,7 +55,7 @@ def test_a_strobe_sets_the_clock_forward_and_back(wall: Wall, monkeypatch: pytes
         if len(seen) == 4:
             raise KeyboardInterrupt
 
-    monkeypatch.setattr("quorate.node.clock.time.sleep", slept)
+    monkeypatch.setattr("quorate.node.faults.clock.time.sleep", slept)
     with pytest.raises(KeyboardInterrupt):
         clock.strobe(300.0, 1.0)
     assert seen == [300.0, -300.0, 300.0, -300.0]

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from tests import uwsgi
+from tests.node_package import NO_PATCH, write_modules
 from tests.ports import free_port
 from tests.waiting import await_that
 
@@ -49,9 +50,9 @@ def test_no_process_waits_for_the_log_of_another(tmp_path: Path) -> None:
     (tmp_path / "nova/compute/rpcapi.py").write_text(f"class ComputeAPI:\n    {methods}\n")
     for module in ("exception", "objects", "servicegroup"):
         (tmp_path / f"nova/{module}.py").touch()
-    (tmp_path / "neutron_retries.py").write_text("def install():\n    pass\n")
+    write_modules(tmp_path, "patches/compute_api", {"patches/neutron_retries": NO_PATCH})
     entry, port = tmp_path / "entry.py", free_port()
-    entry.write_text(node.source("compute_api"))
+    entry.write_text(node.source("patches/compute_api"))
     services = "{database: , messaging: , identity: , image: , placement: , network: , compute: }"
     cluster = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {services}\n".encode(), "lab.yaml")
     assert cluster.services.compute

@@ -5,6 +5,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from tests.node_package import NO_PATCH, write_modules
 
 from quorate import node
 
@@ -35,9 +36,9 @@ def run(folder: Path, answers: str) -> subprocess.CompletedProcess[str]:
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(content)
         (folder / path.partition("/")[0] / "__init__.py").touch()  # otherwise one that is installed comes first
-    for patch in ("neutron_retries", "compute_identity", "snapshot_locations"):
-        (folder / f"{patch}.py").write_text("def install():\n    pass\n")
-    text = node.source("compute_node")
+    patches = ("neutron_retries", "compute_identity", "snapshot_locations")
+    write_modules(folder, "patches/compute_node", {f"patches/{name}": NO_PATCH for name in patches})
+    text = node.source("patches/compute_node")
     assert "\nINTERVAL = 5\n" in text
     (folder / "entry.py").write_text(text.replace("\nINTERVAL = 5\n", "\nINTERVAL = 0\n"))
     argv, environment = [sys.executable, folder / "entry.py"], {"ANSWERS": answers}

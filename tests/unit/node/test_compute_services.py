@@ -107,7 +107,7 @@ def remove(cloud: Cloud, folder: Path, *, delete: bool, **changes: object) -> An
     """Runs the program as on a node."""
     urls = dict.fromkeys(("identity", "compute", "placement"), f"https://127.0.0.1:{cloud.server_port}")
     request = {**urls, "authority": f"{folder}/ca.pem", "patience": 60, "password": PASSWORD, "hosts": ["cmp2"]}
-    argv = [sys.executable, "-I", "-S", "-c", node.source("compute_services")]
+    argv = [sys.executable, "-I", "-S", "-c", node.program("tasks/compute_services")]
     text = json.dumps({**request, "delete": delete, **changes})
     done = subprocess.run(argv, input=text, capture_output=True, text=True, check=True, timeout=120)
     assert PASSWORD not in done.stdout + done.stderr

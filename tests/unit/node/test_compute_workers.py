@@ -5,6 +5,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from tests.node_package import NO_PATCH, write_modules
 
 from quorate import node
 
@@ -49,10 +50,10 @@ def run(folder: Path, answer: str) -> subprocess.CompletedProcess[str]:
         (folder / path).write_text(content)
     for package in PACKAGES:  # otherwise one that is installed comes first
         (folder / package / "__init__.py").touch()
-    (folder / "hang_timer.py").write_text("def install():\n    print('timer')\n")
-    (folder / "neutron_retries.py").write_text("def install():\n    pass\n")
-    (folder / "lost_builds.py").write_text("def install():\n    print('task')\n")
-    (folder / "entry.py").write_text(node.source("compute_workers"))
+    patches = {"hang_timer": "print('timer')", "neutron_retries": "pass", "lost_builds": "print('task')"}
+    texts = {f"patches/{name}": NO_PATCH.replace("pass", body) for name, body in patches.items()}
+    write_modules(folder, "patches/compute_workers", texts)
+    (folder / "entry.py").write_text(node.source("patches/compute_workers"))
     argv, environment = [sys.executable, folder / "entry.py"], {"ANSWER": answer}
     return subprocess.run(argv, env=environment, capture_output=True, text=True, timeout=60)
 

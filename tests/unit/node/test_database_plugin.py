@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from tests import mariadb
+from tests import mariadb, node_package
 from tests.ports import free_port
 
 from quorate.services import database_plugin
@@ -39,11 +39,7 @@ for line in sys.stdin:
 @pytest.fixture
 def installed(tmp_path: Path) -> Path:
     """The folder with the plugin, as on a node."""
-    for file in database_plugin.FILES:
-        path = tmp_path / Path(file.path).relative_to(database_plugin.FOLDER)
-        path.parent.mkdir(exist_ok=True)
-        path.write_text(str(file.content[0]))
-    return tmp_path
+    return node_package.install(tmp_path, *database_plugin.FILES)
 
 
 class Client:

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from quorate.node import diagnostics
+from quorate.node.inspection import diagnostics
 
 PROGRAM = Path(diagnostics.__file__)
 

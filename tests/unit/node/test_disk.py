@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.node import disk
+from quorate.node.faults import disk
 
 TABLE = "0 2105344 linear 98:17 2048\n2105344 8192 linear 8:3 4096\n"
 

@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 from tests.waiting import await_that
 
-from quorate.node import drain_address, source
+from quorate.node import source
+from quorate.node.agents import drain_address
 
 from .agents import needs_root
 
@@ -52,7 +53,7 @@ def connects(listener: socket.socket, origin: str) -> bool:
 
 
 def drain(folder: Path, limits: str, *undo: str) -> subprocess.Popen[str]:
-    text = source("drain_address").replace("12.0, 5.0, 2.0", limits)
+    text = source("agents/drain_address").replace("12.0, 5.0, 2.0", limits)
     arguments = (str(folder / "no-haproxy"), ADDRESS, NODE, str(folder / "leaving"), *undo)
     return subprocess.Popen([sys.executable, "-c", text, *arguments], stderr=subprocess.PIPE, text=True)
 

@@ -8,7 +8,7 @@ from quorate import node
 
 
 def run(*argv: str, **environment: str) -> dict[str, object]:
-    program = [sys.executable, "-I", "-S", "-c", node.source("environment")]
+    program = [sys.executable, "-I", "-S", "-c", node.source("tasks/environment")]
     request = json.dumps({"argv": argv, "environment": environment})
     done = subprocess.run(program, input=request, capture_output=True, text=True, check=True, timeout=30)
     answer: dict[str, object] = json.loads(done.stdout)

@@ -12,7 +12,7 @@ import pytest
 from tests.programs import need
 
 from quorate.node import source
-from quorate.node.fence_peer import (
+from quorate.node.agents.fence_peer import (
     NO_ANSWER,
     OUTDATE_MYSELF,
     PEER_FENCED,
@@ -301,7 +301,11 @@ def handler(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Handler
     need("cibadmin")
     me = os.uname().nodename
     program = tmp_path / "fence-peer"
-    text = source("fence_peer").replace('"/proc/drbd"', f'"{tmp_path}/proc"').replace("ISOLATED = 20", "ISOLATED = 1")
+    text = (
+        source("agents/fence_peer")
+        .replace('"/proc/drbd"', f'"{tmp_path}/proc"')
+        .replace("ISOLATED = 20", "ISOLATED = 1")
+    )
     text = text.replace('"/run/', f'"{tmp_path}/').replace("/var/lib/pacemaker/cib/cib.xml", f"{tmp_path}/saved.xml")
     program.write_text(text.replace('"/proc/sysrq-trigger"', f'"{tmp_path}/sysrq"'))
     cib = tmp_path / "cib.xml"

@@ -91,7 +91,7 @@ esac
         self.ipmitool = folder / "ipmitool"
         self.ipmitool.write_text(f'#!/bin/sh\nexec ipmitool -p {port} -f {self.password} "$@"\n')
         self.ipmitool.chmod(0o755)
-        script = source("fence_quorate.sh").replace("/usr/sbin/fence_ipmilan", str(ipmilan))
+        script = source("agents/fence_quorate.sh").replace("/usr/sbin/fence_ipmilan", str(ipmilan))
         self.script.write_text(script.replace("sleep 5", "sleep 0.05").replace("/run/", f"{folder}/"))
 
     def __call__(self, action: str, *arguments: str) -> subprocess.CompletedProcess[str]:

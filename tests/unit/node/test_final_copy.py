@@ -21,7 +21,8 @@ from tests.ports import free_port
 
 from quorate import node
 from quorate.hosts.ssh import RUN_PROGRAM
-from quorate.node import final_copy, galera_start
+from quorate.node.backups import final_copy
+from quorate.node.galera import start as galera_start
 from quorate.services import galera
 
 pytestmark = pytest.mark.needs(GALERA, "mariadb-backup", "mbstream")
@@ -56,7 +57,7 @@ class Client(threading.Thread):
 
 def begin(server: Server, folder: Path, do: str = "copy") -> subprocess.Popen[str]:
     """Starts the program as on a node."""
-    program = node.program("final_copy", "backup", "files", "scratch")
+    program = node.program("backups/final_copy")
     process = subprocess.Popen(
         [sys.executable, "-I", "-S", "-c", RUN_PROGRAM],
         stdin=subprocess.PIPE,

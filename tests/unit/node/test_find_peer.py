@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.node import find_peer
+from quorate.node.units import find_peer
 
 
 @pytest.fixture

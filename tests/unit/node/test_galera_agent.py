@@ -12,7 +12,7 @@ from tests.mariadb import GALERA, galera, running
 from tests.ports import free_port
 from tests.waiting import await_that
 
-from quorate.node import galera_state, source
+from quorate.node.galera import state as galera_state
 
 from . import agents
 from .agents import NOT_RUNNING, SUCCESS, Agent, installed, process, script
@@ -39,7 +39,6 @@ def unit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 
 @pytest.fixture
 def agent(unit: Path) -> Agent:
-    (unit / "mariadb.py").write_text(source("mariadb"))
     given = {"socket": "/proc/self/cwd/socket", "answer_timeout": "1", "leaving": str(unit / "leaving")}
     patient = installed(unit, "galera_server", **{f"OCF_RESKEY_{name}": value for name, value in given.items()})
     patient.path.write_text(patient.path.read_text().replace("PATIENCE = 10", "PATIENCE = 1"))

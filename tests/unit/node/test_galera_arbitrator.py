@@ -16,7 +16,9 @@ from tests.mariadb import GALERA, Server
 from tests.ports import free_port
 from tests.waiting import await_that
 
-from quorate.node import galera_servers, galera_state, source
+from quorate.node import source
+from quorate.node.galera import servers as galera_servers
+from quorate.node.galera import state as galera_state
 from quorate.services import galera_members
 
 pytestmark = pytest.mark.needs(GALERA, "garbd")
@@ -50,9 +52,8 @@ class Members:
 
     @contextlib.contextmanager
     def arbitrator(self, patience: int = 60) -> Iterator[None]:
-        (self.folder / "galera_servers.py").write_text(source("galera_servers"))
         program = self.folder / "galera-arbitrator"
-        program.write_text(source("galera_arbitrator").replace("PATIENCE = 15.0", f"PATIENCE = {patience}"))
+        program.write_text(source("galera/arbitrator").replace("PATIENCE = 15.0", f"PATIENCE = {patience}"))
         servers = f"gcomm://127.0.0.1:{self.ports['a']},127.0.0.1:{self.ports['b']}"
         place = f"127.0.0.1:{self.ports['arbitrator']}"
         garbd = galera_members.command("c", "lab", servers, place, str(self.certificate), SECONDS)

@@ -15,8 +15,8 @@ from tests.mariadb import GALERA, Server
 from tests.ports import free_port
 from tests.waiting import await_that
 
-from quorate.node import galera_eviction
-from quorate.node.galera_eviction import Timeout
+from quorate.node.galera import eviction as galera_eviction
+from quorate.node.galera.eviction import Timeout
 
 USUAL = "gmcast.peer_timeout=PT50S;evs.suspect_timeout=PT50S;evs.inactive_timeout=PT2M"
 

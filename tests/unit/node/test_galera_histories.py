@@ -21,8 +21,8 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition,
 
 from quorate.hosts.facts import GaleraState
 from quorate.live.galera_copies import Copies
-from quorate.node import galera_start
-from quorate.node.galera_start import BEGIN, DAMAGED, DIVERGED, JOIN, POSITION, TABLES, TRANSFER
+from quorate.node.galera import start as galera_start
+from quorate.node.galera.start import BEGIN, DAMAGED, DIVERGED, JOIN, POSITION, TABLES, TRANSFER
 
 NAMES = ("ctl1", "ctl2", "ctl3")
 NODE, SOME = st.sampled_from(NAMES), st.sets(st.sampled_from(NAMES), min_size=1)

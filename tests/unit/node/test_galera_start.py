@@ -12,8 +12,9 @@ from tests import mariadb
 from tests.ports import free_port
 from tests.waiting import await_that
 
-from quorate.node import galera_aside, galera_start
-from quorate.node.galera_start import BEGIN, DAMAGED, JOIN, NEVER_STARTED, REJOIN, decide
+from quorate.node.galera import aside as galera_aside
+from quorate.node.galera import start as galera_start
+from quorate.node.galera.start import BEGIN, DAMAGED, JOIN, NEVER_STARTED, REJOIN, decide
 
 RUNS = {"healthy": True, "primary": True, "state": "Synced"}
 UNKNOWN = {"state": "", "interrupted": True, "view": False, "begins": False, "without": []}

@@ -12,7 +12,10 @@ from tests.mariadb import GALERA, galera, running
 from tests.ports import free_port
 from tests.waiting import await_that
 
-from quorate.node import galera_servers, galera_start, galera_state, inspect
+from quorate.node.galera import servers as galera_servers
+from quorate.node.galera import start as galera_start
+from quorate.node.galera import state as galera_state
+from quorate.node.inspection import host as inspect
 
 
 @pytest.mark.needs(GALERA)

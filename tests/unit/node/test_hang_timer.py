@@ -41,7 +41,7 @@ def main():
 @pytest.mark.parametrize(("launcher", "then"), [("ServiceLauncher", ""), ("ProcessLauncher", "worker started\n")])
 def test_a_worker_may_wait_but_not_hang(tmp_path, launcher, then):
     (tmp_path / "program.py").write_text(PROGRAM)
-    (tmp_path / "hang_timer.py").write_text(node.source("hang_timer"))
+    (tmp_path / "hang_timer.py").write_text(node.source("patches/hang_timer"))
     command = ["/usr/bin/python3", tmp_path / "hang_timer.py", "program", "worker", launcher]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True) as running:
         try:

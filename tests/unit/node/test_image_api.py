@@ -40,8 +40,8 @@ def entry(monkeypatch: pytest.MonkeyPatch, glance: Glance) -> ModuleType:
     for name in ("glance", "glance.common", "glance.common.wsgi_app", "glance_store"):
         monkeypatch.setitem(sys.modules, name, glance)
     monkeypatch.setitem(sys.modules, "uwsgi", SimpleNamespace())  # type: ignore[arg-type]
-    monkeypatch.delitem(sys.modules, "quorate.node.image_api", raising=False)
-    return importlib.import_module("quorate.node.image_api")
+    monkeypatch.delitem(sys.modules, "quorate.node.patches.image_api", raising=False)
+    return importlib.import_module("quorate.node.patches.image_api")
 
 
 def ask(entry: ModuleType, **environ: str) -> tuple[str, bytes]:

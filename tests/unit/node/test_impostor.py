@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from tests.certificates import issue
 
-from quorate.node import impostor
+from quorate.node.faults import impostor
 
 SERVER = textwrap.dedent("""
     import socket, sys, time

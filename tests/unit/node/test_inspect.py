@@ -17,7 +17,8 @@ import pytest
 from quorate.cluster.loading import load
 from quorate.design import work_out
 from quorate.hosts.inspection import PROGRAM
-from quorate.node import inspect, inspect_disks
+from quorate.node.inspection import disks as inspect_disks
+from quorate.node.inspection import host as inspect
 from quorate.services.replicated_filesystem import drbd_resource
 
 

@@ -15,7 +15,10 @@ from quorate.converge.databases import CreateSchemas
 from quorate.hosts import Result
 from quorate.hosts.facts import SqlState
 from quorate.hosts.inspection import host_state
-from quorate.node import inspect, inspect_disks, inspect_files, inspect_sql
+from quorate.node.inspection import disks as inspect_disks
+from quorate.node.inspection import files as inspect_files
+from quorate.node.inspection import host as inspect
+from quorate.node.inspection import sql as inspect_sql
 from quorate.services.parts import Schema
 
 SCHEMAS = tuple(Schema(name, f"sql-{name}", ("ctl1",), (), name, ()) for name in ("keystone", "nova_api"))

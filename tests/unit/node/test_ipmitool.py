@@ -21,7 +21,7 @@ def ipmitool(tmp_path: Path) -> Path:
     show.write_text('#!/bin/sh\nprintf "%s\\n" "$@"\n')
     show.chmod(0o755)
     wrapper = tmp_path / "ipmitool"
-    wrapper.write_text(source("ipmitool.sh").replace("/usr/bin/ipmitool", str(show)))
+    wrapper.write_text(source("agents/ipmitool.sh").replace("/usr/bin/ipmitool", str(show)))
     return wrapper
 
 

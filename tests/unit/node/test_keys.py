@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from quorate.hosts.ssh import RUN_PROGRAM
-from quorate.node import keys
 from quorate.node import program as program_text
+from quorate.node.tasks import keys
 
 OWNER = pwd.getpwuid(os.geteuid()).pw_name
 GROUP = grp.getgrgid(os.getegid()).gr_name

@@ -21,7 +21,9 @@ from quorate.cluster.loading import load
 from quorate.converge import obstacles
 from quorate.design import work_out
 from quorate.hosts.facts import HostState
-from quorate.node import catalogue, logins, owner
+from quorate.node.inspection import logins
+from quorate.node.shared import owner
+from quorate.node.tasks import catalogue
 
 PASSWORD = "the right one"
 START = (
@@ -184,7 +186,7 @@ def test_a_server_without_the_right_certificate_gets_no_password(
 
 def test_the_output_contains_no_password() -> None:
     request = json.dumps([{"service": "messaging", "name": name, "password": PASSWORD} for name in ("one", "two")])
-    program = node.program("logins", "owner").replace(owner.MESSAGING.option, "none")
+    program = node.program("inspection/logins").replace(owner.MESSAGING.option, "none")
     argv = [sys.executable, "-I", "-S", "-c", program]
     done = subprocess.run(argv, input=request, capture_output=True, text=True, check=True, timeout=30)
     assert (done.stdout, done.stderr) == ("[null, null]\n", "")

@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 from tests import uwsgi
+from tests.node_package import NO_PATCH, write_modules
 
 from quorate import node
 from quorate.cluster.loading import load
 from quorate.services import network
 
 MODULES = {
-    "guest_resolvers.py": "def install():\n    pass\n",
     "neutron_lib/callbacks/registry.py": "import os\ndef publish(_, event, trigger):\n    print(event, os.getpid())\n",
     "neutron_lib/callbacks/events.py": "BEFORE_SPAWN, AFTER_INIT = 'prepared', 'connected'\n",
     "neutron_lib/callbacks/resources.py": "PROCESS = 'process'\n",
@@ -33,7 +33,8 @@ def test_the_program_is_loaded_once_and_each_process_connects(tmp_path: Path) ->
     for path, content in MODULES.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(content)
-    (tmp_path / "entry.py").write_text(node.source("network_api"))
+    write_modules(tmp_path, "patches/network_api", {"patches/guest_resolvers": NO_PATCH})
+    (tmp_path / "entry.py").write_text(node.source("patches/network_api"))
     services = "{database: , messaging: , identity: , network: }"
     cluster = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {services}\n".encode(), "lab.yaml")
     assert cluster.services.network

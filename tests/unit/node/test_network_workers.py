@@ -4,10 +4,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.node_package import NO_PATCH, write_modules
+
 from quorate import node
 
 MODULES = {
-    "guest_resolvers.py": "def install():\n    pass\n",
     "neutron/cmd/eventlet/server.py": "print('prepared for eventlet')\n"
     "class server:\n    boot_server = staticmethod(lambda work: work())\n",
     "neutron/manager.py": "def init():\n    print('loaded')\n",
@@ -24,6 +25,7 @@ def test_the_plugins_are_loaded_once_for_all_workers(tmp_path: Path) -> None:
     for path, content in MODULES.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(content)
-    (tmp_path / "entry.py").write_text(node.source("network_workers"))
+    write_modules(tmp_path, "patches/network_workers", {"patches/guest_resolvers": NO_PATCH})
+    (tmp_path / "entry.py").write_text(node.source("patches/network_workers"))
     done = subprocess.run([sys.executable, tmp_path / "entry.py"], capture_output=True, text=True, timeout=60)
     assert done.stdout.splitlines() == ["prepared for eventlet", "loaded", "extended", "started", "waited"], done.stderr

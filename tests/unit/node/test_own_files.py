@@ -21,7 +21,7 @@ class Host:
     def prepare(self, *names: str) -> subprocess.CompletedProcess[str]:
         """Runs the program as `apply` does."""
         request = {"list": str(self.list), "paths": [f"{self.folder}/{name}" for name in names]}
-        program = [sys.executable, "-I", "-S", "-c", node.program("own_files", "files")]
+        program = [sys.executable, "-I", "-S", "-c", node.program("tasks/own_files")]
         return subprocess.run(program, input=json.dumps(request), capture_output=True, text=True, check=False)
 
     def install(self, **contents: str) -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.node import survey
+from quorate.node.inspection import survey
 
 PROGRAM = Path(survey.__file__)
 SECRET = "letmein"

@@ -7,7 +7,7 @@ import subprocess
 from tests.unit.converge.test_compute_nodes import DESIGN
 
 from quorate.design import work_out
-from quorate.node.watchdog import check
+from quorate.node.units.watchdog import check
 from quorate.services import watchdog
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from quorate.errors import InputError
-from quorate.node import domains
+from quorate.node.inspection import domains
 from quorate.reconcile import corrections, differences, pending
 from quorate.reconcile.reality import Domain, Reality
 from quorate.reconcile.records import SERVERS, TABLES, VOLUMES, Records, Server, Volume

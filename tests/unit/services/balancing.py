@@ -92,7 +92,7 @@ NETWORK = "127.0.0.2"
 
 
 def with_scripts_of_checkout(configuration: str) -> str:
-    return configuration.replace("/usr/lib/quorate/", f"{Path(node.__file__).parent}/")
+    return configuration.replace("/usr/lib/quorate/", f"{Path(node.__file__).parent}/units/")
 
 
 class HasAddress(Protocol):

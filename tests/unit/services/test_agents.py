@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from lxml import etree
+from tests import node_package
 
 from quorate.cluster.loading import load
 from quorate.design import work_out
@@ -33,12 +34,10 @@ services: {database: {replicated_by: galera}}
 def test_each_agent_in_python_runs(text: bytes, expected: set[str], tmp_path: Path) -> None:
     found = set()
     files = [file for file in work_out(load(text, "lab.yaml")).hosts["ctl1"].files if file.path.startswith(AGENTS)]
+    node_package.install(tmp_path, *files)
     for file in files:
-        (tmp_path / Path(file.path).name).write_text("".join(map(str, file.content)))
-    for file in files:
-        agent = tmp_path / Path(file.path).name
+        agent = Path(f"{tmp_path}{file.path}")
         if file.mode == 0o755 and "/usr/bin/python3 " in agent.read_text():
-            agent.chmod(file.mode)
             argv = [agent, "meta-data"]
             described = subprocess.run(argv, capture_output=True, check=True, timeout=30).stdout
             assert etree.fromstring(described).get("name") == agent.name

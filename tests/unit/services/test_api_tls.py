@@ -103,7 +103,7 @@ def glance(tmp_path: Path) -> Iterator[Api]:
     assert CLUSTER.services.image
     folder = tmp_path / "glance"
     part = image.blueprint(CLUSTER.services.image, CLUSTER)
-    with contextlib.closing(Api(folder, part, "image", node.source("image_api"))) as api:
+    with contextlib.closing(Api(folder, part, "image", node.source("patches/image_api"))) as api:
         yield api
 
 

@@ -19,7 +19,7 @@ from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
-from quorate.node import drain_address
+from quorate.node.agents import drain_address
 from quorate.services import front, memcached, plain_servers
 from quorate.services.parts import Backend, Clone, Order, Reach
 

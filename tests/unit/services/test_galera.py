@@ -16,7 +16,8 @@ from tests.waiting import await_that
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
-from quorate.node import galera_eviction, galera_servers
+from quorate.node.galera import eviction as galera_eviction
+from quorate.node.galera import servers as galera_servers
 from quorate.services import backup_schedule, front, galera, galera_members
 from quorate.services.parts import Clone
 

@@ -66,7 +66,7 @@ def test_the_agent_pings_all_nodes_on_networks_with_rules(whole: Cluster) -> Non
         "public:ctl1=203.0.113.11,ctl2=203.0.113.12,ctl3=203.0.113.13",
     }
     for host in design.hosts.values():
-        assert {"/usr/lib/ocf/resource.d/quorate/links", "/usr/lib/ocf/resource.d/quorate/ocf.py"} <= {
+        assert {"/usr/lib/ocf/resource.d/quorate/links", "/usr/lib/ocf/resource.d/quorate/links.py"} <= {
             file.path for file in host.files
         }
 
@@ -98,7 +98,7 @@ def test_the_agent_waits_as_long_as_the_time_budget_assumes() -> None:
     """The agent can't import this module on a node, so it has its own constants."""
     found = {
         target.id: ast.literal_eval(each.value)
-        for each in ast.parse(node.source("links")).body
+        for each in ast.parse(node.source("agents/links")).body
         if isinstance(each, ast.Assign) and isinstance(each.value, ast.Constant)
         for target in each.targets
         if isinstance(target, ast.Name)

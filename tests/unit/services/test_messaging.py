@@ -187,4 +187,4 @@ def test_every_broker_starts_with_a_list_of_feature_flags(way: str, name: str) -
     features = text(part, "ctl2", f"/etc/quorate/messaging/{name}")
     assert features.startswith("['classic_mirrored_queue_version',\n '")
     assert "'khepri_db'" in features
-    assert f'"seed", "{rabbitmq.SEED}"' in node.source("rabbitmq"), "the agent's default"
+    assert f'"seed", "{rabbitmq.SEED}"' in node.source("agents/rabbitmq"), "the agent's default"

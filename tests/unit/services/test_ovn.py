@@ -15,7 +15,7 @@ from quorate.cluster.loading import load
 from quorate.credentials.authority import Authority, certificates_of
 from quorate.errors import Refused
 from quorate.live.ovn import MEMBER, of_server
-from quorate.node import ovn_database
+from quorate.node.units import ovn_database
 from quorate.reconcile import ovn_recovery
 from quorate.services import ovn
 from quorate.services.parts import Reach

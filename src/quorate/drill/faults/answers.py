@@ -6,14 +6,14 @@ from quorate import node
 from quorate.drill.faults import transient
 from quorate.drill.faults.fault import DURATION, Fault, Tools
 from quorate.drill.faults.targets import Target
-from quorate.node import ocf
+from quorate.node.agents import ocf
 
 NAME = "impostor"
 
 
 def _replace_service(answers: str) -> Callable[[Tools, Target], Awaitable[None]]:
     async def replace_service(tools: Tools, target: Target) -> None:
-        program = ("python3", "-I", "-S", "-c", node.source("impostor"), answers, *target.units)
+        program = ("python3", "-I", "-S", "-c", node.program("faults/impostor"), answers, *target.units)
         await transient.start(tools, target, NAME, *program, notify=True)
 
     return replace_service

@@ -21,7 +21,7 @@ STROBE = "strobe"
 
 
 def _program(*words: str) -> tuple[str, ...]:
-    return ("python3", "-I", "-S", "-c", node.source("clock"), *words)
+    return ("python3", "-I", "-S", "-c", node.program("faults/clock"), *words)
 
 
 async def _set_timers(tools: Tools, target: Target) -> None:

@@ -8,7 +8,7 @@ import asyncio
 from quorate.drill.faults import transient
 from quorate.drill.faults.fault import DURATION, MARGIN, Fault, Tools
 from quorate.drill.faults.targets import Target
-from quorate.node import ocf
+from quorate.node.agents import ocf
 
 TIMER = "configuration"
 

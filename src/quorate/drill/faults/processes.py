@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from quorate.drill.faults import transient
 from quorate.drill.faults.fault import DURATION, Fault, Tools, nothing_to_heal
 from quorate.drill.faults.targets import Target
-from quorate.node import ocf
+from quorate.node.agents import ocf
 
 LOOP = 'while :; do systemctl kill --kill-whom=all --signal=SIGKILL -- "$@"; sleep 0.5; done 2> /dev/null'
 """The arguments are units. A unit without processes is ignored."""

@@ -41,7 +41,7 @@ def _timer(target: Target) -> str:
 
 
 def _program(*words: str) -> tuple[str, ...]:
-    return ("python3", "-I", "-S", "-c", node.source("disk"), *words)
+    return ("python3", "-I", "-S", "-c", node.program("faults/disk"), *words)
 
 
 def _fill(command: str) -> Inject:

@@ -21,7 +21,7 @@ from quorate.drill.faults.targets import Target
 from quorate.drill.prediction.forecast import Fate, Forecast
 from quorate.drill.spec import Drill
 from quorate.live.state import State
-from quorate.node import ocf
+from quorate.node.agents import ocf
 from quorate.proof.budget import budgets, with_dependencies
 from quorate.proof.evidence import designed, read
 from quorate.proof.scheduler.steps import RecoveryStep

@@ -34,7 +34,7 @@ async def collect(
         since: when the drill began, in seconds since the epoch.
         involved: compute nodes among these are included.
     """
-    program = node.source("diagnostics")
+    program = node.program("inspection/diagnostics")
 
     async def fetch(name: str) -> str:
         packages = sorted({"pacemaker", "corosync", "drbd-utils", "libc6", *design.all_hosts[name].packages})

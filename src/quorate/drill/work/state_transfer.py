@@ -3,7 +3,7 @@
 from quorate.drill.judgement.replicas import parse_proc_drbd
 from quorate.drill.tools import standby
 from quorate.drill.work.work import Work
-from quorate.node import galera_start
+from quorate.node.galera import start as galera_start
 from quorate.services import galera
 
 

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from tests.node_package import write_modules
 from tests.programs import need
 
 from quorate.node import source
@@ -107,9 +108,9 @@ def site() -> Iterator[Site]:
 @pytest.fixture
 def folder(tmp_path: Path) -> Iterator[Path]:
     """The agent in a folder with its modules, as on a node. The file `log` there is the system log's socket."""
-    (tmp_path / "ocf.py").write_text(source("ocf"))
+    write_modules(tmp_path, "agents/links")
     install(tmp_path, seconds=3600)
-    agents.script(tmp_path / "links", source("links.sh"))
+    agents.script(tmp_path / "links", source("agents/links.sh").replace("-IS", "-ESs"))
     (tmp_path / "bin").mkdir()
     (tmp_path / "calls").touch()
     (tmp_path / "calls.seen").touch()
@@ -125,11 +126,11 @@ def folder(tmp_path: Path) -> Iterator[Path]:
 
 def install(folder: Path, seconds: float) -> None:
     """Installs the program with another time between two checks of the watcher."""
-    text = source("links")
+    text = source("agents/links")
     for old, new in (("\nINTERVAL = 2\n", f"\nINTERVAL = {seconds}\n"), ('"/dev/log"', repr(f"{folder}/log"))):
         assert old in text
         text = text.replace(old, new)
-    agents.script(folder / "links.py", text)
+    agents.script(folder / "links.py", f"#!/usr/bin/python3 -ESs\n{text}")
 
 
 def watchers(folder: Path) -> list[int]:

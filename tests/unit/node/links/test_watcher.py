@@ -93,11 +93,10 @@ def test_the_next_monitor_has_the_reason_why_the_watcher_has_failed(site: Site, 
 
 
 @needs_root
-@pytest.mark.parametrize("name", ["links.py", "ocf.py"])
-def test_a_watcher_of_another_release_is_replaced(folder: Path, watched: Agent, name: str) -> None:
+def test_a_watcher_of_another_release_is_replaced(folder: Path, watched: Agent) -> None:
     """`quorate apply` replaces the files while the resource is started."""
     (former,) = watchers(folder)
-    os.utime(folder / name, (0, 0))
+    os.utime(folder / "links.py", (0, 0))
     await_that(lambda: not watchers(folder))
     assert status(watched("monitor")) == SUCCESS
     (present,) = watchers(folder)

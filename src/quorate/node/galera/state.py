@@ -1,0 +1,151 @@
+#!/usr/bin/python3 -IS
+"""Answers by HTTP whether this node's MariaDB can execute statements, for HAProxy and for the other nodes.
+
+    galera-state ADDRESS PORT SOCKET NOTE
+
+The status is 200 if the server belongs to Galera's primary component and has all changes, else 503. The body has the
+details in JSON. An open port proves less: a server that joins accepts connections and rejects every statement.
+
+Before a planned stop the status is 404 (`agents.galera_server`). HAProxy then keeps the connections, but adds none.
+
+A donor counts as healthy. It helps another node to join, and must not lose its clients for that.
+
+One thread asks the server every `INTERVAL` seconds, over one connection. So many requests cost no more than a few, and
+a server that hangs delays no answer. A killed server closes the connection, which shows at once.
+
+A server may leave its cluster and continue to run, for example after an incomplete transfer. Galera connects it again
+only when it restarts. So this program ends it, and Pacemaker starts it.
+
+While no server runs, the body has what `galera.start` has noted: how recent the node's data is.
+"""
+
+import contextlib
+import json
+import os
+import signal
+import socket
+import sys
+import threading
+import time
+
+from quorate.node.galera.sql_socket import Connection
+
+TYPE_CHECKING = False  # as in `typing`, without its import
+if TYPE_CHECKING:
+    from typing import Any
+
+
+INTERVAL = 0.2
+PATIENCE = 1
+"""Seconds for an answer of the server, or longer if Galera waits longer for a member. With less, a busy server would
+lose all its connections while it is still in the cluster."""
+CLIENT_PATIENCE = 0.2
+"""Seconds in which a client must send its request, because the others wait for so long."""
+IP_FREEBIND = 15
+"""From <linux/in.h>: the address may come later than this program."""
+LEFT_AFTER = 10
+"""Seconds without a connection to the cluster after which a server needs a restart."""
+LEAVING = "/run/quorate-galera-leaving"
+"""The resource agent creates this file while it stops the server."""
+DONOR, SYNCED = "2", "4"
+"""Values of `wsrep_local_state`."""
+VARIABLES = (
+    *("wsrep_cluster_status", "wsrep_cluster_size", "wsrep_connected"),
+    *("wsrep_local_state", "wsrep_local_state_comment", "wsrep_local_state_uuid", "wsrep_ready"),
+)
+QUERY = f"SHOW GLOBAL STATUS WHERE Variable_name IN {VARIABLES}"
+
+
+class Watch(threading.Thread):
+    """The latest state of the server, read in a thread of its own."""
+
+    def __init__(self, path: str, note: str) -> None:
+        super().__init__(daemon=True)
+        self.path, self.note = path, note
+        self.user = os.environ.get("USER", "mysql")
+        self.found: dict[str, str] = {}
+        self.continues: list[Any] | None = None
+        """If this server has begun the cluster: the history and the last change of its data at that time."""
+
+    def run(self) -> None:
+        """Reads it for ever."""
+        while True:
+            try:
+                with contextlib.suppress(OSError), contextlib.closing(Connection(self.path, self.user)) as connection:
+                    self._follow(connection)
+            finally:
+                self.found = {}
+            time.sleep(INTERVAL)
+
+    def _follow(self, connection: Connection) -> None:
+        """Reads it until the server closes the connection. Raises TimeoutError if it hangs."""
+        connection.socket.settimeout(max(PATIENCE, connection.galera_seconds("gmcast.peer_timeout")))
+        in_cluster, self.continues = time.monotonic(), noted(self.note).get("continues")
+        while not connection.is_closed_within(INTERVAL):
+            self.found = connection.pairs(QUERY)
+            if self.found["wsrep_connected"] == "ON":
+                in_cluster = time.monotonic()
+            elif time.monotonic() - in_cluster > LEFT_AFTER:
+                end(self.note)
+
+    def state(self) -> "dict[str, Any]":
+        """The state for an answer."""
+        found = self.found
+        primary = found.get("wsrep_cluster_status") == "Primary" and found.get("wsrep_ready") == "ON"
+        state: dict[str, Any] = {
+            "healthy": primary and found.get("wsrep_local_state") in (DONOR, SYNCED),
+            "primary": primary,
+            "state": found.get("wsrep_local_state_comment", ""),
+        }
+        if not found:
+            return state | noted(self.note)
+        history = {"history": found["wsrep_local_state_uuid"], "continues": self.continues}
+        return state | history | {"members": int(found["wsrep_cluster_size"])}
+
+
+def noted(path: str) -> "dict[str, Any]":
+    """What this node's `galera.start` has noted, if its process or the server after it still runs."""
+    try:
+        with open(path, encoding="utf-8") as file:
+            note: dict[str, Any] = json.load(file)
+        os.stat(f"/proc/{note['process']}")
+    except (OSError, ValueError):
+        return {}
+    return note
+
+
+def end(note: str) -> None:
+    """Ends a server that has left its cluster."""
+    if process := noted(note).get("process"):
+        sys.stderr.write("MariaDB has left its Galera cluster: ending it, so that Pacemaker starts it again\n")
+        os.kill(process, signal.SIGTERM)
+
+
+def answer(state: "dict[str, Any]") -> bytes:
+    """The whole answer to a request."""
+    status = "503 Service Unavailable"
+    if state["healthy"]:
+        status = "404 Not Found" if os.path.exists(LEAVING) else "200 OK"
+    return f"HTTP/1.0 {status}\r\nContent-Type: application/json\r\n\r\n{json.dumps(state)}".encode()
+
+
+def main(address: str, port: str, path: str, note: str) -> None:
+    """Answers for ever. The module `http.server` would need several times the processor time."""
+    watch = Watch(path, note)
+    watch.start()
+    with socket.socket() as server:
+        server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        server.setsockopt(socket.IPPROTO_IP, IP_FREEBIND, 1)
+        server.bind((address, int(port)))
+        server.listen()
+        while True:
+            client, _ = server.accept()
+            client.settimeout(CLIENT_PATIENCE)
+            with client, contextlib.suppress(OSError):
+                client.recv(4096)
+                client.sendall(answer(watch.state()))
+                client.shutdown(socket.SHUT_WR)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,12 @@
+"""Programs that read the state of a node. Each is sent for one run.
+
+host         reads the state of a node, for `quorate apply`, `plan` and `status`
+disks        its part for disks, LVM and DRBD
+files        its part for files
+sql          its part for the database
+logins       tests accounts at the services of a node
+ceph_access  tests keys and pools of Ceph
+domains      lists the servers in libvirt
+survey       reads the state of a node that other tools installed, for `quorate check`
+diagnostics  collects the journal and Pacemaker's inputs after a failed drill
+"""

@@ -1,0 +1,21 @@
+"""Entry points and corrections of OpenStack's programs, which run in their Python. See docs/patches.md.
+
+broker_failover     lets OpenStack's services leave a broker whose host is off
+database_plugin     lets OpenStack's services wait for the database
+transactions        its part that continues a transaction after a failover
+shared_memory       lets the processes of an API share the memory of the loaded program
+hang_timer          ends a conductor, scheduler or engine that hangs
+identity_api        Keystone, with its policy loaded before the first request
+image_api           Glance, which is active only on the node with its volume
+compute_api         Nova's APIs, loaded once for all their processes
+compute_workers     Nova's conductor and scheduler, loaded once for both
+neutron_retries     lets Nova repeat requests that Neutron answers with 503
+lost_builds         gives servers whose creation was interrupted the state ERROR
+compute_node        nova-compute, which waits until Placement and Identity have a server
+snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph
+compute_identity    gives a reinstalled compute node its UUID back
+network_api         Neutron's API, loaded once for all its processes
+network_workers     Neutron's other programs, loaded once for all of them
+guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver
+ovn_sync            makes OVN's database equal to Neutron's after a restore
+"""

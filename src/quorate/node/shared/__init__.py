@@ -1,0 +1,6 @@
+"""Modules for programs of several folders.
+
+files   writes a file, also where a service's account could interfere
+owner   verified connections to the services of a node
+errors  the failure of a program
+"""

@@ -1,0 +1,217 @@
+"""Registers services, endpoints and accounts through Identity's API: JSON request on stdin, JSON answer on stdout.
+
+It runs on a node with Identity, and uses that instance by TLS. If another user's program has the port, it gets no
+password and no token (`owner`). It creates what is missing, changes what differs, and removes only what the request
+names. So it can be interrupted at any point and run again.
+
+Request:
+    patience: seconds to wait until the API answers
+    password: the password of the user `admin`
+    region: the name of the region
+    services: each with type, name, description and url
+    accounts: each with name, password, roles in the project `service`, and those of its roles that are revoked. One
+        with a domain is in that, and has its roles for it. The roles in `user_roles` are created
+    removed: names of accounts that are deleted
+    disabled: names of domains whose users can't log in any more
+Answer: done, a list of changes; after a failure also error, a sentence. Neither contains a password.
+"""
+
+from __future__ import annotations
+
+import http.client
+import json
+import sys
+import time
+import urllib.parse
+
+from quorate.node.shared import owner
+from quorate.node.shared.errors import Failed
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:  # nodes don't load `typing`
+    from collections.abc import Mapping
+    from typing import Any
+
+
+INTERFACES = ("public", "internal", "admin")
+DOMAIN, PROJECT = "default", "service"
+ROOT = "/v3"
+TIMEOUT = 30.0  # for one request
+
+
+class Identity:
+    """The API, with the user `admin`."""
+
+    def __init__(self) -> None:
+        self.connection = http.client.HTTPConnection("localhost")
+        """Gets a new socket for each request."""
+        self.token = ""
+
+    def log_in(self, password: str, patience: float) -> None:
+        """Gets a token. Retries for `patience` seconds until the service answers."""
+        user = {"name": "admin", "domain": {"id": DOMAIN}, "password": password}
+        scope = {"project": {"name": "admin", "domain": {"id": DOMAIN}}}
+        body = {"auth": {"identity": {"methods": ["password"], "password": {"user": user}}, "scope": scope}}
+        deadline = time.monotonic() + patience
+        while True:
+            try:
+                status, headers, _ = self.ask("POST", "/auth/tokens", body)
+                why = f"HTTP status {status}"
+            except (OSError, http.client.HTTPException) as error:
+                status, why = 0, str(error) or type(error).__name__
+            if status == http.client.CREATED:
+                self.token = headers["X-Subject-Token"]
+                return
+            if status == http.client.UNAUTHORIZED:
+                raise Failed("Identity rejects the password of its user admin")
+            if time.monotonic() > deadline:
+                raise Failed(f"can't get a token from Identity: {why}")
+            time.sleep(0.5)
+
+    def ask(self, method: str, path: str, body: object = None) -> tuple[int, http.client.HTTPMessage, Any]:
+        """Sends one request. Returns the status, headers and JSON content of the answer."""
+        headers = {"Content-Type": "application/json", "Accept": "application/json"}
+        if self.token:
+            headers["X-Auth-Token"] = self.token
+        content = None if body is None else json.dumps(body)
+        try:
+            self.connection.sock = owner.IDENTITY.connect(TIMEOUT)
+            self.connection.request(method, ROOT + path, content, headers)
+            answer = self.connection.getresponse()
+            text = answer.read()
+        except owner.Stranger as stranger:
+            what = f"Identity's port belongs to a program of the user {stranger}, so it gets no password"
+            raise Failed(what) from None
+        finally:
+            self.connection.close()  # uWSGI closes the connection after its answer, without announcing it
+        return answer.status, answer.headers, json.loads(text) if text.startswith(b"{") else None
+
+    def get(self, path: str) -> Any:
+        """Reads a resource or a list."""
+        return self.change("GET", path)
+
+    def change(self, method: str, path: str, body: object = None) -> Any:
+        """Sends a request and returns the JSON content of the answer. Raises `Failed` for an error status."""
+        status, _, answer = self.ask(method, path, body)
+        if status >= http.client.MULTIPLE_CHOICES:
+            why = answer.get("error", {}).get("message", "") if answer else ""
+            raise Failed(f"{method} {path}: HTTP status {status} {why}".strip())
+        return answer
+
+
+def main() -> None:
+    """Reads the request and carries it out."""
+    request = json.load(sys.stdin)
+    done: list[str] = []
+    try:
+        identity = Identity()
+        identity.log_in(request["password"], request["patience"])
+        register(identity, request, done)
+    except (Failed, OSError, http.client.HTTPException) as error:
+        print(json.dumps({"error": str(error) or type(error).__name__, "done": done}))
+    else:
+        print(json.dumps({"done": done}))
+
+
+def register(identity: Identity, request: Mapping[str, Any], done: list[str]) -> None:
+    """Registers everything. Services come first, then the project, roles and accounts."""
+    services = {(each["type"], each["name"]): each for each in identity.get("/services")["services"]}
+    endpoints = identity.get(f"/endpoints?region_id={request['region']}")["endpoints"]
+    for wanted in request["services"]:
+        existing = services.get((wanted["type"], wanted["name"]))
+        service(identity, wanted, existing, request["region"], endpoints, done)
+    if request["accounts"]:
+        project = project_of_services(identity, done)
+        roles = {each["name"]: each["id"] for each in identity.get("/roles")["roles"]}
+        for wanted in request["accounts"]:
+            account(identity, wanted, project, roles, done)
+    for name in request.get("removed", ()):
+        for user in identity.get(f"/users?name={urllib.parse.quote(name)}&domain_id={DOMAIN}")["users"]:
+            identity.change("DELETE", f"/users/{user['id']}")
+            done.append(f"account {name} removed")
+    for name in request.get("disabled", ()):
+        for found in identity.get(f"/domains?name={urllib.parse.quote(name)}")["domains"]:
+            identity.change("PATCH", f"/domains/{found['id']}", {"domain": {"enabled": False}})
+            done.append(f"domain {name} disabled")
+
+
+def service(
+    identity: Identity,
+    wanted: Mapping[str, Any],
+    existing: Mapping[str, Any] | None,
+    region: str,
+    endpoints: list[Mapping[str, Any]],
+    done: list[str],
+) -> None:
+    """Registers a service with an endpoint for each interface."""
+    if existing is None:
+        body = {key: wanted[key] for key in ("type", "name", "description")}
+        existing = identity.change("POST", "/services", {"service": body})["service"]
+        done.append(f"service {wanted['name']}")
+    elif not existing["enabled"]:
+        identity.change("PATCH", f"/services/{existing['id']}", {"service": {"enabled": True}})
+        done.append(f"service {wanted['name']} enabled")
+    for interface in INTERFACES:
+        own = [each for each in endpoints if (each["service_id"], each["interface"]) == (existing["id"], interface)]
+        if any(each["url"] == wanted["url"] and each["enabled"] for each in own):
+            continue
+        body = {"interface": interface, "region_id": region, "url": wanted["url"], "enabled": True}
+        if own:
+            identity.change("PATCH", f"/endpoints/{own[0]['id']}", {"endpoint": body})
+        else:
+            identity.change("POST", "/endpoints", {"endpoint": {**body, "service_id": existing["id"]}})
+        done.append(f"{interface} endpoint of {wanted['name']}")
+
+
+def project_of_services(identity: Identity, done: list[str]) -> str:
+    """The id of the project with the services' accounts. Creates the project if it is missing."""
+    found = identity.get(f"/projects?name={PROJECT}&domain_id={DOMAIN}")["projects"]
+    if not found:
+        body = {"name": PROJECT, "domain_id": DOMAIN, "description": "The services' own accounts"}
+        found = [identity.change("POST", "/projects", {"project": body})["project"]]
+        done.append(f"project {PROJECT}")
+    return str(found[0]["id"])
+
+
+def domain(identity: Identity, name: str, done: list[str]) -> str:
+    """The id of a domain with users that a service creates. Creates the domain if it is missing."""
+    found = identity.get(f"/domains?name={urllib.parse.quote(name)}")["domains"]
+    if not found:
+        body = {"name": name, "description": "Users that a service has created"}
+        found = [identity.change("POST", "/domains", {"domain": body})["domain"]]
+        done.append(f"domain {name}")
+    elif not found[0]["enabled"]:
+        identity.change("PATCH", f"/domains/{found[0]['id']}", {"domain": {"enabled": True}})
+        done.append(f"domain {name} enabled")
+    return str(found[0]["id"])
+
+
+def account(
+    identity: Identity, wanted: Mapping[str, Any], project: str, roles: dict[str, str], done: list[str]
+) -> None:
+    """Registers a service's account, with its password and roles. Those for a domain come last: they show that it and
+    the roles of its users exist.
+    """
+    own = domain(identity, wanted["domain"], done) if wanted["domain"] else DOMAIN
+    place = f"/domains/{own}" if wanted["domain"] else f"/projects/{project}"
+    found = identity.get(f"/users?name={urllib.parse.quote(wanted['name'])}&domain_id={own}")["users"]
+    body = {"name": wanted["name"], "password": wanted["password"], "enabled": True}
+    if found:
+        user = found[0]["id"]
+        identity.change("PATCH", f"/users/{user}", {"user": body})
+    else:
+        user = identity.change("POST", "/users", {"user": {**body, "domain_id": own}})["user"]["id"]
+    for role in (*wanted["user_roles"], *wanted["roles"]):
+        if role not in roles:
+            roles[role] = identity.change("POST", "/roles", {"role": {"name": role}})["role"]["id"]
+    for role in wanted["roles"]:
+        identity.change("PUT", f"{place}/users/{user}/roles/{roles[role]}")
+    for role in wanted["revoked"]:
+        path = f"{place}/users/{user}/roles/{roles[role]}"
+        if identity.ask("HEAD", path)[0] != http.client.NOT_FOUND:  # an interrupted run may have revoked it
+            identity.change("DELETE", path)
+    done.append(f"account {wanted['name']}")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,9 @@
+"""Programs that systemd runs, and the scripts of HAProxy.
+
+firewall           loads the node's firewall
+watchdog           ends suspended processes of OVN, Open vSwitch and the hypervisor
+find_peer          selects the broker whose cluster a new RabbitMQ broker joins
+ovn_database       makes the files of OVN's databases, and lets their servers join
+end_requests.lua   ends the requests in HAProxy whose server is down
+hold_requests.lua  lets requests wait in HAProxy while their only server moves
+"""
