@@ -20,7 +20,6 @@ from quorate.backup import making
 from quorate.cli.backup_site import KEY, key_of, open_site, source_of
 from quorate.cli.backup_target import open_target
 from quorate.cli.site import Site
-from quorate.converge.databases import CLIENT
 from quorate.drill.clients import probing
 from quorate.drill.clients.probe import ProbeContext
 from quorate.drill.clients.probing import Probing
@@ -28,7 +27,8 @@ from quorate.drill.clients.record import Write
 from quorate.drill.probes.sql import Sql
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
-from quorate.services.database import NAME, SOCKET
+from quorate.services.database.mariadb import NAME, SOCKET
+from quorate.steps.data.databases import CLIENT
 
 STEADY, LIMIT = 3.0, 60.0
 """Seconds without a failed operation before a measurement, and the longest wait for them."""

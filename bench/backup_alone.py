@@ -24,7 +24,7 @@ from quorate.cluster.loading import load
 from quorate.credentials import age
 from quorate.drill.clients import probing
 from quorate.drill.probes import sql
-from quorate.services import database
+from quorate.services.database import mariadb as database
 
 FILE = b"cluster: lab\nnodes: [a, b, c]\nservices: {database: {backup: {to: /srv/backup}}}\n"
 PORTION = 1_000_000

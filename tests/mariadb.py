@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.converge.databases import CLIENT
 from quorate.hosts import CommandFailed, Result
+from quorate.steps.data.databases import CLIENT
 from tests.ports import free_port
 from tests.programs import need
 

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from quorate.node import shipping
-from quorate.services import node_programs
+from quorate.services.blocks import node_programs
 
 NO_PATCH = "def install():\n    pass\n"
 

@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 
 from quorate import node
+from quorate.services.openstack.programs import SHARED_MEMORY
 from quorate.services.parts import Part
-from quorate.services.programs import SHARED_MEMORY
 
 PROGRAMS = ("uwsgi-core", "/usr/lib/uwsgi/plugins/python3_plugin.so")
 

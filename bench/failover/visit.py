@@ -26,7 +26,7 @@ from quorate.lab import LabSpec
 
 APART = 70.0
 """Seconds between two trials of the same fault. A server that fails again sooner is in a crash loop, and Quorate leaves
-it to Pacemaker (`quorate.services.agents.restart_once`)."""
+it to Pacemaker (`quorate.services.blocks.agents.restart_once`)."""
 
 
 def open_site(folder: Path, name: str) -> Site:

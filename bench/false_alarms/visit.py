@@ -35,7 +35,7 @@ from quorate.drill.run import diagnostics
 from quorate.drill.run.breaking import START_LIMIT, STEADY
 from quorate.drill.spec import REPAIR_LIMIT
 from quorate.errors import HostError, QuorateError
-from quorate.services import galera
+from quorate.services.database import galera
 
 EVERY = 3.0
 """Seconds from one pause to the next."""

@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from quorate.cli.site import Site
-from quorate.converge.units import WITHOUT_SYSV
 from quorate.hosts import Hosts, NewFile, Result
+from quorate.steps.host.units import WITHOUT_SYSV
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.services import galera_eviction
+from quorate.services.database import galera_eviction
 
 from .conftest import EXAMPLES, Site, assert_quick_without_changes, lab
 from .test_5_backup import await_copy, permit

@@ -13,7 +13,8 @@ import pytest
 
 from quorate.cluster.loading import load
 from quorate.design import work_out
-from quorate.services import front, plain_servers
+from quorate.services import front
+from quorate.services.front import plain_servers
 from quorate.services.parts import Reach
 
 from ..listening import COMMAND, PROCESSES, compare, of_other_users

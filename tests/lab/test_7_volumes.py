@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.services import initiator
+from quorate.services.block_storage import initiator
 
 from .conftest import QUORATE, Site, await_that, lab
 from .test_6_openstack import stock_client

@@ -12,7 +12,7 @@ from quorate.cluster.loading import load
 from quorate.credentials.secrets import Secrets, new_ceph_key
 from quorate.drill.probes.block_storage import BLOCKS
 from quorate.drill.server.first import HOST
-from quorate.services import ceph
+from quorate.services.blocks import ceph
 from quorate.verify.configuration import PREFIX
 
 from .conftest import Site, await_that

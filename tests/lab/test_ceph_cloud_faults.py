@@ -10,7 +10,9 @@ import pytest
 
 from quorate.drill.server.first import HOST
 from quorate.lab import Lab
-from quorate.services import front, ovn, rabbitmq
+from quorate.services import front
+from quorate.services.messaging import rabbitmq
+from quorate.services.network import ovn
 
 from .conftest import QUORATE, Site, await_that
 from .test_5_total_loss import openstack

@@ -9,7 +9,8 @@ import pytest
 from quorate.drill.faults import overlap
 from quorate.lab import Lab
 from quorate.lab.container import HIERARCHIES
-from quorate.services import front, node_programs
+from quorate.services import front
+from quorate.services.blocks import node_programs
 
 from .conftest import EXAMPLES, Site, await_that, lab
 from .test_5_galera import assert_deleted_data_comes_back, evictions

@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from quorate.cluster.model import Services
+
 SOURCE = Path(__file__).parents[2] / "src"
 PACKAGES = sorted(
     {
@@ -19,6 +21,8 @@ PACKAGES = sorted(
 def modules(package: Path) -> set[str]:
     """Modules and subpackages."""
     found = {file.stem for file in package.glob("*.py")} | {file.parent.name for file in package.glob("*/*.py")}
+    if package.name == "services":  # its docstring explains the folders of services as a whole
+        found -= Services.model_fields.keys()
     return found - {"__init__", "__main__"}
 
 

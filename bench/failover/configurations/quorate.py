@@ -21,7 +21,7 @@ from quorate.drill.audit.phases import Signs
 from quorate.drill.faults import Fault
 from quorate.drill.spec import REPAIR_LIMIT
 from quorate.progress import Progress
-from quorate.services.database import ADDRESS, NAME, SERVER
+from quorate.services.database.mariadb import ADDRESS, NAME, SERVER
 
 
 @dataclass(frozen=True)

@@ -18,14 +18,11 @@ from quorate.credentials.handover import Handover
 from quorate.errors import HostError
 from quorate.hosts.ssh import Host
 from quorate.hosts.streams import LONGEST, stream
+from quorate.services.declaration import Table
 
 EXCHANGE = node.program("backups/exchange")
 STALLED = 300.0
 """Seconds without progress on the node."""
-
-
-Table = tuple[str, str]
-"""A database, and a table in it."""
 
 
 @dataclass(frozen=True)

@@ -8,9 +8,10 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate.backup.catalogue import Backup
-from quorate.backup.scratch import Comparison, Table
+from quorate.backup.scratch import Comparison
 from quorate.cluster.findings import suggestion
 from quorate.errors import InputError, Refused
+from quorate.services.declaration import Table
 
 COPY = "Restore into a second server with `--into scratch`, and copy the rows that you need."
 

@@ -43,7 +43,7 @@ from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
 from quorate.errors import HostError, InputError
 from quorate.live import active_on
-from quorate.services.database import NAME, SOCKET
+from quorate.services.database.mariadb import NAME, SOCKET
 
 app = typer.Typer(invoke_without_command=True)
 

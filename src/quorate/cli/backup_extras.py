@@ -9,13 +9,13 @@ from quorate.backup.targets import Target
 from quorate.cli import backup_settings
 from quorate.cli.progress import progress
 from quorate.cli.site import Site
-from quorate.converge.databases import CLIENT
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.live import active_on
-from quorate.services import database
+from quorate.services.database import mariadb as database
 from quorate.services.image import MOUNT, NAME, TYPES
+from quorate.steps.data.databases import CLIENT
 
 IMAGE_TABLE = ("glance", "images")
 """The table with the list of images."""

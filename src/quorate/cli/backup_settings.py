@@ -17,7 +17,7 @@ from quorate.errors import HostError, QuorateError
 from quorate.hosts.ssh import Host
 from quorate.live import active_on, backups
 from quorate.progress import Progress
-from quorate.services import database
+from quorate.services.database import mariadb as database
 
 SAVED = "backup-settings.sha256"
 """In the state folder: the fingerprint of what the schedule's target has."""

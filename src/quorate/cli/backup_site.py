@@ -18,7 +18,7 @@ from quorate.credentials import age
 from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
 from quorate.live import active_on, read
-from quorate.services.database import NAME, SOCKET
+from quorate.services.database.mariadb import NAME, SOCKET
 
 KEY = "backup-key"
 SCRATCH, RESTORING, VERIFYING = (f"/var/lib/quorate/{name}" for name in ("scratch", "restoring", "verifying"))

@@ -14,8 +14,8 @@ from quorate.cluster.backup_places import Place
 from quorate.credentials.secrets import Secrets
 from quorate.errors import InputError
 from quorate.node.backups import rclone
-from quorate.services import backup_target
-from quorate.services.backup_target import SSH_HOSTS, SSH_KEY
+from quorate.services.blocks import backup_target
+from quorate.services.blocks.backup_target import SSH_HOSTS, SSH_KEY
 
 
 def open_target(site: Site, written: str | None = None) -> Target:

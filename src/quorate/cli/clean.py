@@ -8,8 +8,8 @@ import typer
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
-from quorate.converge import aside
-from quorate.converge.aside import Aside
+from quorate.steps.removal import aside
+from quorate.steps.removal.aside import Aside
 
 
 def register(app: typer.Typer) -> None:

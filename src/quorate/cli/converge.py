@@ -15,26 +15,17 @@ from quorate.cli import backup_settings, clouds
 from quorate.cli.locks import locked
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
-from quorate.converge import (
-    ComputeNodes,
-    Converging,
-    Outcome,
-    Plan,
-    Planned,
-    failed_starts,
-    sizes,
-    steps,
-    volume_stores,
-)
-from quorate.converge.ceph_access import ceph_steps
+from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, failed_starts, sizes, steps
 from quorate.converge.compute_nodes import Result
-from quorate.converge.stores import store_steps
 from quorate.design import work_out
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.live import State, faults, interpret, planned, requests, wait_until_ready
 from quorate.live.settling import settle
 from quorate.progress import Progress, Say, Silent
+from quorate.steps.storage import volume_stores
+from quorate.steps.storage.ceph_access import ceph_steps
+from quorate.steps.storage.stores import store_steps
 
 PATIENCE = 180.0
 """Seconds for changed services to start and for temporary failures to end, before the wait for "ready" begins."""

@@ -11,12 +11,13 @@ import time
 from collections.abc import Mapping
 
 from quorate.cli.site import Site
-from quorate.converge.databases import CLIENT
 from quorate.drill.tools import own_commands
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
 from quorate.progress import Silent
-from quorate.services import database, image
+from quorate.services import image
+from quorate.services.database import mariadb as database
+from quorate.steps.data.databases import CLIENT
 
 INTERVAL = 5.0
 """Seconds under load between the backup, the copy of later changes, and the loss."""

@@ -13,14 +13,15 @@ from quorate.cli import backup_settings
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
-from quorate.converge import keys, rotation
 from quorate.credentials.keyring import STAGED, KeyRing, fingerprint
 from quorate.errors import InputError
 from quorate.hosts import Hosts
 from quorate.hosts.facts import KeysState
+from quorate.operations import rotation
 from quorate.progress import Progress, Silent
 from quorate.services import identity
 from quorate.services.parts import KeyRepository
+from quorate.steps.data import keys
 
 app = typer.Typer(help="Compare and rotate the keys of the Identity service.", no_args_is_help=True)
 

@@ -23,7 +23,7 @@ from quorate.lab import Lab, Nodes
 from quorate.lab.machine import Condition
 from quorate.lab.spec import BMC_SECONDS
 from quorate.proof.dependencies.damage import Damage
-from quorate.services import ceph
+from quorate.services.blocks import ceph
 
 app = typer.Typer(help="Run a copy of the cluster on this machine, to test failures on.", no_args_is_help=True)
 

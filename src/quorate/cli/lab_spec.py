@@ -19,7 +19,8 @@ from quorate.lab import (
     Nodes,
     SoftwareSpec,
 )
-from quorate.services import ceph, external_stores
+from quorate.services import SERVICES
+from quorate.services.blocks import ceph, external_stores
 
 COMPUTE_MEMORY = "3G"
 """The memory of a compute node: QEMU emulates the servers, and each takes 200 MB and more."""
@@ -122,11 +123,7 @@ def _provider_networks(cluster: Cluster) -> Iterator[NetworkSpec]:
 
 def _memory(services: Services) -> str:
     """The memory of a machine. It takes only what its programs use."""
-    if services.compute and services.block_storage and services.block_storage.backup:
-        return "5G"  # cinder-backup takes 400 MB on the node that also has the database and the volumes
-    if services.compute or services.network or services.block_storage or services.orchestration:
-        return "4G"
-    return "1G" if list(services.declared()) == ["database"] else "2G"
+    return f"{max(SERVICES[name].lab_gibibytes(services) for name in services.declared())}G"
 
 
 def _client_address(cluster: Cluster, design: Design, network: str) -> IPv4Interface:

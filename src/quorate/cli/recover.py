@@ -10,18 +10,17 @@ import typer
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
-from quorate.converge import recovery
-from quorate.converge.recovery import Decision
 from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
 from quorate.live import State, galera_copies, read
 from quorate.live.copies import moment
 from quorate.live.ovn import server_hosts
+from quorate.operations import broker_recovery, ovn_recovery, recovery
+from quorate.operations.recovery import Decision
 from quorate.progress import Say
-from quorate.reconcile import broker_recovery, ovn_recovery
 from quorate.services import messaging
+from quorate.services.blocks.replicated_filesystem import filesystem_id
 from quorate.services.parts import ServiceDesign, Volume
-from quorate.services.replicated_filesystem import filesystem_id
 
 START_LIMIT = 300.0
 """Seconds for the service to start. After a crash, MariaDB first replays its log."""

@@ -41,12 +41,11 @@ from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.restore_cloud import Prospect
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
-from quorate.converge import restored_accounts
 from quorate.errors import HostError, InputError, QuorateError, Refused
 from quorate.hosts import Hosts
 from quorate.live import active_on
-from quorate.reconcile import credentials
-from quorate.services.database import NAME, SOCKET
+from quorate.reconcile import credentials, restored_accounts
+from quorate.services.database.mariadb import NAME, SOCKET
 
 LATEST = "latest"
 """The value of `--at` for everything that was copied from lost hosts."""

@@ -1,27 +1,26 @@
 """The part of `quorate restore` and `quorate status` that compares the databases with the running cloud."""
 
-from collections.abc import Awaitable, Callable, Container
+from collections.abc import Container
 from dataclasses import dataclass
 
 from quorate.backup import settings
 from quorate.backup.catalogue import Backup
-from quorate.backup.scratch import Comparison, Scratch, Table
+from quorate.backup.scratch import Comparison, Scratch
 from quorate.backup.selection import Selection
 from quorate.backup.targets import Target
 from quorate.cli.progress import progress
 from quorate.cli.site import Site
-from quorate.converge import restored_accounts
-from quorate.converge.rotation import CREDENTIALS
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
 from quorate.live import active_on
-from quorate.progress import Say
+from quorate.operations.rotation import CREDENTIALS
 from quorate.reconcile import afterwards, corrections, credentials, differences, pending, reality, records
-from quorate.reconcile.corrections import ALLOCATIONS, Correction
+from quorate.reconcile.corrections import Correction
 from quorate.reconcile.differences import NEWER_SERVER, Difference
-from quorate.reconcile.records import PORTS, SERVERS, Sql
-from quorate.services.database import NAME, SOCKET
+from quorate.reconcile.records import Sql
+from quorate.services.database.mariadb import NAME, SOCKET
+from quorate.services.declaration import Restored, Table
 
 OF_CLOUD = ("nova", "neutron", "cinder", "placement")
 """The databases that describe servers."""
@@ -85,37 +84,12 @@ async def correct_credentials(site: Site, scratch: Scratch, target: Target, chos
 
 
 async def reconcile(site: Site, restored: Container[Table], prospect: Prospect) -> list[QuorateError]:
-    """Makes the cloud agree with the restored tables. One failure doesn't stop the other steps. Returns all."""
-    design, failures = site.design, []
-
-    async def step(title: str, action: Callable[[Say], Awaitable[None]]) -> None:
-        try:
-            with progress().phase(title) as say:
-                await action(say)
-        except QuorateError as error:
-            failures.append(error)
-
+    """Makes the cloud agree with the restored tables. Returns the failures."""
+    reachable = tuple(name for name in site.design.compute_hosts if name not in prospect.silent)
+    knows_all = not prospect.silent and all(each.kind != NEWER_SERVER for each in prospect.differences)
+    cloud = Restored(restored, reachable, prospect.servers, knows_all)
     async with site.hosts() as hosts:
-        await afterwards.flush_caches(hosts, design)
-        if "identity" in design.services and restored_accounts.TABLE in restored:
-            await step(
-                "Set the passwords of services",
-                lambda say: afterwards.set_passwords(hosts, design, site.secret, say),
-            )
-        if "network" in design.services and PORTS in restored:
-            await step("Synchronise OVN", lambda _: afterwards.synchronise_ovn(hosts, design))
-            if up := [name for name in design.compute_hosts if name not in prospect.silent]:
-                await step("Connect compute nodes to OVN", lambda say: afterwards.reconnect_chassis(hosts, up, say))
-        if prospect.servers and (PORTS in restored or SERVERS in restored):
-            title = "Refresh the addresses of servers in Nova"
-            await step(title, lambda _: afterwards.refresh_addresses(hosts, design, prospect.servers))
-        if "compute" in design.services and (SERVERS in restored or ALLOCATIONS in restored):
-            # Servers that Nova doesn't know still use their resources.
-            deletes = not prospect.silent and all(each.kind != NEWER_SERVER for each in prospect.differences)
-            await step(
-                "Synchronise Placement", lambda _: afterwards.synchronise_placement(hosts, design, deletes=deletes)
-            )
-    return failures
+        return await afterwards.reconcile(hosts, site.design, site.secret, cloud, progress())
 
 
 async def unsolved(site: Site, hosts: Hosts) -> list[str]:

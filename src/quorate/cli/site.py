@@ -27,7 +27,7 @@ from quorate.design.model import Design
 from quorate.errors import InputError
 from quorate.hosts import Endpoint, Hosts
 from quorate.lab import Lab
-from quorate.services import backup_schedule
+from quorate.services.blocks import backup_schedule
 from quorate.services.identity import ADMIN_SECRET
 
 DEFAULT_FILE = Path("examples/lab.yaml")

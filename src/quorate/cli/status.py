@@ -12,13 +12,15 @@ from rich.table import Table
 
 from quorate.cli import backup_warnings, restore_cloud
 from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
-from quorate.converge import aside, compute_nodes, volume_stores
-from quorate.converge.aside import Aside
+from quorate.converge import compute_nodes
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
 from quorate.live import NodeState, Replica, State, ovn, unmet
 from quorate.live.settling import read_twice
 from quorate.services.parts import Clone
+from quorate.steps.removal import aside
+from quorate.steps.removal.aside import Aside
+from quorate.steps.storage import volume_stores
 
 
 def register(app: typer.Typer) -> None:

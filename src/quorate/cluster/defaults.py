@@ -38,6 +38,7 @@ from quorate.cluster.model import (
 )
 from quorate.cluster.provider_networks import work_out_network
 from quorate.cluster.schema import (
+    ENGINES,
     MOST_NODES,
     WrittenApi,
     WrittenBackup,
@@ -88,16 +89,6 @@ FIRST_VOLUMES = 2 << 30
 """Bytes. Cinder's smallest volume has 1 GiB."""
 BROKERS = 3
 """Two of three brokers confirm each message. More brokers would make publishing slower, not safer."""
-ENGINES = {
-    "identity": "keystone",
-    "image": "glance",
-    "placement": "placement",
-    "compute": "nova",
-    "network": "neutron",
-    "block-storage": "cinder",
-    "orchestration": "heat",
-    "dashboard": "horizon",
-}
 BACKUP_TO = "Write the folder for backups: `backup: {to: /srv/backup}`."
 ONLY_ONE = "the only supported value"
 HAS_CEPH = "the file has the section `ceph`"

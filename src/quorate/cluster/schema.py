@@ -3,9 +3,9 @@
 `values.py` checks single values, `defaults.py` fills in missing ones, and `checks.py` compares them with each other.
 """
 
-from typing import Annotated, TypeVar
+from typing import Annotated, ClassVar, TypeVar, get_args
 
-from pydantic import BeforeValidator, Field
+from pydantic import BeforeValidator, Field, field_validator
 
 from quorate.cluster.ceph import WrittenCeph, WrittenPools, WrittenUsers
 from quorate.cluster.findings import Path
@@ -150,22 +150,31 @@ class WrittenMessaging(Written):
 class WrittenApi(Written):
     """What all services behind the front have."""
 
+    ENGINE: ClassVar[str]
+    NEEDS: ClassVar[tuple[str, ...]]
+    """The services that it needs."""
+
     engine: str | None = None
     on: Names = None
     settings: Files = None
     files: Folder = None
 
+    @field_validator("engine", mode="before")
+    @classmethod
+    def _only_engine(cls, value: object) -> object:
+        return word(cls.ENGINE)(value)
+
 
 class WrittenIdentity(WrittenApi):
     """Identity."""
 
-    engine: Annotated[str | None, BeforeValidator(word("keystone"))] = None
+    ENGINE, NEEDS = "keystone", ("database",)
 
 
 class WrittenImage(WrittenApi):
     """Image."""
 
-    engine: Annotated[str | None, BeforeValidator(word("glance"))] = None
+    ENGINE, NEEDS = "glance", ("database", "identity")
     store: Images = None
     size: Size = None
 
@@ -173,13 +182,13 @@ class WrittenImage(WrittenApi):
 class WrittenPlacement(WrittenApi):
     """Placement."""
 
-    engine: Annotated[str | None, BeforeValidator(word("placement"))] = None
+    ENGINE, NEEDS = "placement", ("database", "identity")
 
 
 class WrittenCompute(WrittenApi):
     """Compute's control plane."""
 
-    engine: Annotated[str | None, BeforeValidator(word("nova"))] = None
+    ENGINE, NEEDS = "nova", ("database", "messaging", "identity", "image", "placement")
     disks: Annotated[str | None, BeforeValidator(word("local", "ceph"))] = None
     processes: Processes = None
     max_processes: Processes = None
@@ -198,7 +207,7 @@ class WrittenProviderNetwork(Written):
 class WrittenNetworkService(WrittenApi):
     """The Network service, not one of the networks between the nodes."""
 
-    engine: Annotated[str | None, BeforeValidator(word("neutron"))] = None
+    ENGINE, NEEDS = "neutron", ("database", "messaging", "identity")
     provider_networks: dict[str, WrittenProviderNetwork] = Field(default_factory=dict)
     gateways: Names = None
     processes: Processes = None
@@ -208,7 +217,7 @@ class WrittenNetworkService(WrittenApi):
 class WrittenBlockStorage(WrittenApi):
     """Block storage."""
 
-    engine: Annotated[str | None, BeforeValidator(word("cinder"))] = None
+    ENGINE, NEEDS = "cinder", ("database", "messaging", "identity")
     store: Volumes = None
     size: Size = None
     vip: Address = None
@@ -218,13 +227,13 @@ class WrittenBlockStorage(WrittenApi):
 class WrittenOrchestration(WrittenApi):
     """Orchestration."""
 
-    engine: Annotated[str | None, BeforeValidator(word("heat"))] = None
+    ENGINE, NEEDS = "heat", ("database", "messaging", "identity")
 
 
 class WrittenDashboard(WrittenApi):
     """The dashboard."""
 
-    engine: Annotated[str | None, BeforeValidator(word("horizon"))] = None
+    ENGINE, NEEDS = "horizon", ("identity",)
     settings: Literals = None
 
 
@@ -250,6 +259,12 @@ class WrittenServices(Written):
     def apis(self) -> dict[str, WrittenApi]:
         """The declared services behind the front, by name."""
         return {key: body for key, (_, body) in zip(self.keys(), self, strict=True) if isinstance(body, WrittenApi)}
+
+
+_SECTIONS = {field.alias or name: get_args(field.annotation)[0] for name, field in WrittenServices.model_fields.items()}
+APIS: dict[str, type[WrittenApi]] = {key: each for key, each in _SECTIONS.items() if issubclass(each, WrittenApi)}
+ENGINES = {key: each.ENGINE for key, each in APIS.items()}
+DEPENDS_ON = {key: each.NEEDS for key, each in APIS.items()}
 
 
 class WrittenObjective(Written):
@@ -289,18 +304,9 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
     ("ceph", "pools"): WrittenPools,
     ("ceph", "users"): WrittenUsers,
     ("services",): WrittenServices,
-    ("services", "database"): WrittenDatabase,
+    **{("services", key): section for key, section in _SECTIONS.items()},
     ("services", "database", "backup"): WrittenBackup,
-    ("services", "messaging"): WrittenMessaging,
-    ("services", "identity"): WrittenIdentity,
-    ("services", "image"): WrittenImage,
-    ("services", "placement"): WrittenPlacement,
-    ("services", "compute"): WrittenCompute,
-    ("services", "network"): WrittenNetworkService,
     ("services", "network", "provider_networks", "NETWORK"): WrittenProviderNetwork,
-    ("services", "block-storage"): WrittenBlockStorage,
-    ("services", "orchestration"): WrittenOrchestration,
-    ("services", "dashboard"): WrittenDashboard,
     ("objectives", "SERVICE"): WrittenObjective,
     ("facility",): WrittenFacility,
     ("facility", "racks", "RACK"): WrittenRack,

@@ -4,19 +4,7 @@ from collections.abc import Iterator
 
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
 from quorate.cluster.model import Api, Cluster, Database, Messaging, is_replicated
-from quorate.cluster.schema import WrittenCluster
-
-DEPENDS_ON = {
-    "identity": ("database",),
-    "image": ("database", "identity"),
-    "placement": ("database", "identity"),
-    "compute": ("database", "messaging", "identity", "image", "placement"),
-    "network": ("database", "messaging", "identity"),
-    "block-storage": ("database", "messaging", "identity"),
-    "orchestration": ("database", "messaging", "identity"),
-    "dashboard": ("identity",),
-}
-"""The services that each API service needs."""
+from quorate.cluster.schema import DEPENDS_ON, WrittenCluster
 
 
 def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:

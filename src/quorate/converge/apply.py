@@ -12,28 +12,22 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate.cluster.model import Cluster
-from quorate.converge import (
-    departed,
-    departed_compute_nodes,
-    failed_starts,
-    migrations,
-    moving,
-    obstacles,
-    plan,
-    restarts,
-    to_galera,
-    volumes,
-)
-from quorate.converge.files import in_transfers
-from quorate.converge.obstacle import Obstructed
-from quorate.converge.step import Change, Phase, Planned, Step, View
+from quorate.converge import failed_starts, obstacles, plan
 from quorate.converge.summary import by_host
 from quorate.design.model import Design
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
+from quorate.operations import moving, to_galera
 from quorate.progress import Progress, Say
+from quorate.steps.data import migrations
+from quorate.steps.host.files import in_transfers
+from quorate.steps.obstacle import Obstructed
+from quorate.steps.pacemaker import restarts
+from quorate.steps.removal import departed, departed_compute_nodes
+from quorate.steps.step import Change, Phase, Planned, Step, View
+from quorate.steps.storage import volumes
 
 NEED_SERVICES = (Phase.SCHEMAS, Phase.MIGRATIONS, Phase.IDENTITY, Phase.CATALOGUE)
 """Phases whose steps use services that Pacemaker has just started."""

@@ -14,18 +14,10 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate.cluster.model import Cluster
-from quorate.converge import hypervisors, locks, obstacles, programs, volume_stores
+from quorate.converge import obstacles
 from quorate.converge.apply import StepFailed, run
-from quorate.converge.ceph_access import ceph_steps
-from quorate.converge.databases import HYPERVISORS, sql_state, why_no_sql
-from quorate.converge.files import in_transfers, write
-from quorate.converge.obstacle import Obstructed
-from quorate.converge.packages import InstallPackages, InstallPython
 from quorate.converge.plan import differing, foreseen
-from quorate.converge.step import Change, Phase, Planned, Step, View
-from quorate.converge.stores import store_steps
 from quorate.converge.summary import by_host
-from quorate.converge.units import SetUnits, StartUnits
 from quorate.design.model import Design, HostDesign
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
@@ -33,8 +25,20 @@ from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_host, inspect_hosts
 from quorate.hosts.waiting import until
 from quorate.progress import Progress, Say
-from quorate.services import compute, database
-from quorate.services.hypervisor import COMPUTE
+from quorate.services import compute
+from quorate.services.compute.hypervisor import COMPUTE
+from quorate.services.database import mariadb as database
+from quorate.steps import locks
+from quorate.steps.data.databases import HYPERVISORS, sql_state, why_no_sql
+from quorate.steps.host import hypervisors, programs
+from quorate.steps.host.files import in_transfers, write
+from quorate.steps.host.packages import InstallPackages, InstallPython
+from quorate.steps.host.units import SetUnits, StartUnits
+from quorate.steps.obstacle import Obstructed
+from quorate.steps.step import Change, Phase, Planned, Step, View
+from quorate.steps.storage import volume_stores
+from quorate.steps.storage.ceph_access import ceph_steps
+from quorate.steps.storage.stores import store_steps
 
 UP, DOWN, UNREGISTERED, UNKNOWN = "up", "down", "not registered", "unknown"
 """The states of a compute node according to Nova. The last one means that no database answers."""

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 
-from quorate.converge.step import View
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts, pacemaker
@@ -13,6 +12,7 @@ from quorate.hosts.inspection import inspect_hosts
 from quorate.hosts.pacemaker import ClusterStatus, Failure
 from quorate.progress import Say
 from quorate.services.parts import Clone, Primitive
+from quorate.steps.step import View
 
 START = "_start_0"
 LINES = 12

@@ -3,30 +3,23 @@
 from collections.abc import Iterator, Sequence
 
 from quorate.cluster.model import Cluster, Host, Image
-from quorate.converge import (
-    databases,
-    interfaces,
-    keys,
-    marks,
-    migrations,
-    moving,
-    to_galera,
-    units,
-    users,
-    volume_stores,
-    volumes,
-)
-from quorate.converge.databases import SetVariables
-from quorate.converge.keys import WriteKeys
-from quorate.converge.migrations import Migrate
-from quorate.converge.obstacle import Obstacle
-from quorate.converge.step import Step, View
-from quorate.converge.users import CreateUser
 from quorate.design.model import Design
 from quorate.hosts import pacemaker
 from quorate.hosts.facts import HostState, Request
-from quorate.services import image, rabbitmq
-from quorate.services.replicated_filesystem import filesystem_id
+from quorate.operations import moving, to_galera
+from quorate.services import image
+from quorate.services.blocks.replicated_filesystem import filesystem_id
+from quorate.services.messaging import rabbitmq
+from quorate.steps import marks
+from quorate.steps.data import databases, keys, migrations
+from quorate.steps.data.databases import SetVariables
+from quorate.steps.data.keys import WriteKeys
+from quorate.steps.data.migrations import Migrate
+from quorate.steps.host import interfaces, units, users
+from quorate.steps.host.users import CreateUser
+from quorate.steps.obstacle import Obstacle
+from quorate.steps.step import Step, View
+from quorate.steps.storage import volume_stores, volumes
 
 RELEASE = "13"
 """The Debian release of all hosts.

@@ -5,26 +5,26 @@ import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from quorate.cluster.model import Cluster
-from quorate.converge import (
-    balancing,
-    brokers,
-    databases,
-    departed,
-    departed_compute_nodes,
-    encryption,
-    identity,
-    leftovers,
-    managed,
-    migrations,
-    moving,
-    obstacles,
-    programs,
-    restarts,
-    to_galera,
-    users,
-)
-from quorate.converge.agents import ExchangeAgents
-from quorate.converge.cluster import (
+from quorate.converge import obstacles
+from quorate.credentials.keyring import KeyRing
+from quorate.design.model import Design, HostDesign
+from quorate.hosts.facts import FileState, Request
+from quorate.hosts.pacemaker import DAEMONS
+from quorate.operations import moving, to_galera
+from quorate.services import messaging
+from quorate.services.network import ovn
+from quorate.services.parts import Clone
+from quorate.steps.data import brokers, databases, encryption, identity, migrations
+from quorate.steps.data.first import ChooseFirst
+from quorate.steps.data.keys import WriteKeys
+from quorate.steps.data.migrations import Migrate
+from quorate.steps.host import programs, users
+from quorate.steps.host.files import WriteFile, write
+from quorate.steps.host.packages import InstallPackages, InstallPython
+from quorate.steps.host.units import SetUnits, StartUnits
+from quorate.steps.pacemaker import balancing, managed, restarts
+from quorate.steps.pacemaker.agents import ExchangeAgents
+from quorate.steps.pacemaker.cluster import (
     VALIDATORS,
     Configure,
     ReloadCorosync,
@@ -34,21 +34,10 @@ from quorate.converge.cluster import (
     WaitForQuorum,
     WriteInitialConfiguration,
 )
-from quorate.converge.files import WriteFile, write
-from quorate.converge.first import ChooseFirst
-from quorate.converge.keys import WriteKeys
-from quorate.converge.migrations import Migrate
-from quorate.converge.packages import InstallPackages, InstallPython
-from quorate.converge.replication import Adjust, Initialise
-from quorate.converge.step import Phase, Planned, Step, View
-from quorate.converge.units import SetUnits, StartUnits
-from quorate.converge.volumes import CreateGroup, CreateMetadata, CreateVolume, Zero
-from quorate.credentials.keyring import KeyRing
-from quorate.design.model import Design, HostDesign
-from quorate.hosts.facts import FileState, Request
-from quorate.hosts.pacemaker import DAEMONS
-from quorate.services import messaging, ovn
-from quorate.services.parts import Clone
+from quorate.steps.removal import departed, departed_compute_nodes, leftovers
+from quorate.steps.step import Phase, Planned, Step, View
+from quorate.steps.storage.replication import Adjust, Initialise
+from quorate.steps.storage.volumes import CreateGroup, CreateMetadata, CreateVolume, Zero
 
 
 def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:

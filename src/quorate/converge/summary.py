@@ -4,9 +4,9 @@ import contextlib
 import time
 from collections.abc import Iterator, Sequence
 
-from quorate.converge.files import WriteFile
-from quorate.converge.step import Phase, Planned
 from quorate.progress import Say
+from quorate.steps.host.files import WriteFile
+from quorate.steps.step import Phase, Planned
 
 SHORT = (Phase.STORES, Phase.FILES, Phase.UNITS)
 """In the other phases a single step can take minutes, or interrupt a service."""

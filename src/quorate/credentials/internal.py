@@ -7,9 +7,9 @@ In `FILE.quorate/tls-internal/`, and on the hosts under /etc/quorate/tls:
 
     ca.pem, ca.key  the CA, and its key, which is only on this machine
     SERVICE.pem     the certificate and key of a service, the same on all its hosts
-    console.pem     those of the servers' consoles, on compute nodes (`quorate.services.console`)
+    console.pem     those of the servers' consoles, on compute nodes (`quorate.services.compute.console`)
     hypervisor-NODE.pem
-                    those of a compute node, for live migrations (`quorate.services.migration`)
+                    those of a compute node, for live migrations (`quorate.services.compute.migration`)
     ssh-host, ssh-client
                     the keys of Nova's SSH server and client, the same on all compute nodes
 """

@@ -19,7 +19,7 @@ from ipaddress import IPv4Address
 from itertools import chain
 
 from quorate.cluster.model import Cluster, Network, Node
-from quorate.services.node_programs import launcher
+from quorate.services.blocks.node_programs import launcher
 from quorate.services.parts import File, Listener, Part, Reach, Unit
 
 UNIT = "quorate-firewall.service"

@@ -13,9 +13,10 @@ lengthens the outage: the stop of a broker or an API, or the start of a fence de
 
 from collections.abc import Iterable, Iterator
 
-from quorate.services import database, front
+from quorate.services import front
+from quorate.services.blocks.replicated_filesystem import clone_id
+from quorate.services.database import mariadb as database
 from quorate.services.parts import Clone, Order, Part, ServiceDesign, advisory
-from quorate.services.replicated_filesystem import clone_id
 
 
 def precedence(whole: Part, devices: Iterable[str]) -> Part:

@@ -1,7 +1,7 @@
 """Quorate's own resource agents that replace others in clusters of earlier releases.
 
 Each recognises a resource that its predecessor has started. So a running resource can get the new agent without a stop:
-`quorate.converge.agents` does that.
+`quorate.steps.pacemaker.agents` does that.
 """
 
 import copy
@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from lxml import etree
 
 from quorate.design.model import Design
-from quorate.services import floating_address, replicated_filesystem
+from quorate.services.blocks import floating_address, replicated_filesystem
 
 Element = etree._Element
 

@@ -9,8 +9,7 @@ from collections.abc import Mapping
 
 from quorate.design.model import Design
 from quorate.live.state import Backups, State
-from quorate.services import database
-from quorate.services.backup_schedule import (
+from quorate.services.blocks.backup_schedule import (
     IMAGES_RESULT,
     IMAGES_SERVICE,
     LOGS_RESULT,
@@ -19,6 +18,7 @@ from quorate.services.backup_schedule import (
     SERVICE,
     VERIFIED_RESULT,
 )
+from quorate.services.database import mariadb as database
 
 LATE = 2
 """A backup is old after so many intervals: at least one was missed."""

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Mapping
 from quorate.design.model import Design
 from quorate.hosts.facts import HostState, Request
 from quorate.live.state import Broker, State
-from quorate.services import messaging, rabbitmq
+from quorate.services import messaging
+from quorate.services.messaging import rabbitmq
 
 
 def requests(design: Design) -> dict[str, Request]:

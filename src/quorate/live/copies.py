@@ -3,7 +3,7 @@
 lost node     The node that wrote last is off. The remaining copy lacks its latest writes, so it isn't promoted.
 split brain   Both sides have written without each other. DRBD has disconnected them and discards nothing.
 
-`quorate recover` shows what either decision would lose, and carries it out (`converge/recovery.py`).
+`quorate recover` shows what either decision would lose, and carries it out (`operations/recovery.py`).
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -15,8 +15,8 @@ from quorate.hosts.generations import Generations, Relation
 from quorate.hosts.pacemaker import Ban
 from quorate.live.state import LoneWriter, Replica, State
 from quorate.node.agents.fence_peer import alone_since, fence_id
+from quorate.services.blocks.replicated_filesystem import backing_disk_id, clone_id
 from quorate.services.parts import ServiceDesign, Volume
-from quorate.services.replicated_filesystem import backing_disk_id, clone_id
 
 APART = ("StandAlone", "WFConnection")
 """DRBD's states without a connection. It stays in the first one until it is told to connect."""

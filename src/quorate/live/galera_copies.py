@@ -15,7 +15,7 @@ from quorate.live.copies import moment
 from quorate.live.state import State
 from quorate.node.galera.aside import FOLDER
 from quorate.node.galera.start import CHOSEN, DAMAGED, NEVER_STARTED, WITHOUT
-from quorate.services.galera import DATA
+from quorate.services.database.galera import DATA
 
 GREGORIAN = 12_219_292_800
 """Seconds from the start of a UUID's time until 1970."""

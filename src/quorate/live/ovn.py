@@ -11,7 +11,7 @@ from collections.abc import Collection
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts, Result
-from quorate.services import chassis, ovn
+from quorate.services.network import chassis, ovn
 
 ANSWER_LIMIT = 5.0
 """Seconds. Without an answer the state is unknown, and this module reports nothing."""

@@ -32,7 +32,7 @@ from quorate.live.reading import ALL_STOPPED, read
 from quorate.live.state import NodeState, State
 from quorate.node.galera.start import DIVERGED
 from quorate.progress import Say
-from quorate.services import galera, galera_members
+from quorate.services.database import galera, galera_members
 
 CHOICES = "`quorate recover database` shows what each choice loses."
 TIMEOUT = 180.0

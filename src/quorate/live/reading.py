@@ -11,9 +11,10 @@ from quorate.hosts.pacemaker import ClusterStatus, Member
 from quorate.live import backups, brokers
 from quorate.live.copies import lone_writers
 from quorate.live.state import NodeState, Replica, ResourceState, State
-from quorate.services import database, messaging
-from quorate.services.backup_schedule import IMAGES_RESULT, LOGS_RESULT, RESULT, VERIFIED_RESULT
-from quorate.services.links import DEAD, PREFIX
+from quorate.services import messaging
+from quorate.services.blocks.backup_schedule import IMAGES_RESULT, LOGS_RESULT, RESULT, VERIFIED_RESULT
+from quorate.services.blocks.links import DEAD, PREFIX
+from quorate.services.database import mariadb as database
 from quorate.services.parts import AttributeRule, Primitive
 
 SCORE = "master-"

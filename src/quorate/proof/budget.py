@@ -22,7 +22,7 @@ from quorate.proof.lint.fencing import devices, fencing_enabled, uses_shared_dis
 from quorate.proof.lint.resources import PROMOTED, monitors
 from quorate.proof.lint.timeouts import MSGWAIT, watchdog_wait
 from quorate.proof.services import Service
-from quorate.services.links import DAMPENING, INTERVAL, PREFIX, SILENCE
+from quorate.services.blocks.links import DAMPENING, INTERVAL, PREFIX, SILENCE
 
 DRILLS = "measured: median of power cuts in the lab, docs/measured.md"
 SWITCHES = "measured: median of planned switch-overs in the lab, docs/measured.md"

@@ -5,10 +5,14 @@ from dataclasses import dataclass
 
 from quorate.cluster.model import Cluster, is_replicated
 from quorate.design.model import Design
-from quorate.services import chassis, console, hypervisor, initiator, memcached, ovn, volume_backups, watchdog
+from quorate.services.block_storage import initiator, volume_backups
+from quorate.services.blocks import watchdog
+from quorate.services.blocks.slow_nodes import stretched
+from quorate.services.compute import console, hypervisor
+from quorate.services.network import chassis, ovn
+from quorate.services.openstack import memcached
+from quorate.services.openstack.programs import INTERVAL_OF_SEVERAL
 from quorate.services.parts import Unit
-from quorate.services.programs import INTERVAL_OF_SEVERAL
-from quorate.services.slow_nodes import stretched
 
 OTHERS = "those on the other nodes continue; its own work in progress fails"
 NO_CHANGES = "the host's servers keep running, but can't be created or changed"
@@ -22,7 +26,7 @@ EFFECTS = {
     "ovs-vswitchd.service": "traffic of the host's servers is interrupted; its routers fail over",
     hypervisor.LIBVIRT: NO_CHANGES,
     hypervisor.COMPUTE: NO_CHANGES,
-    hypervisor.METADATA: "the host's servers get no metadata",
+    chassis.METADATA: "the host's servers get no metadata",
     console.PROXY.unit: "its consoles close, and can be opened again at once",
     volume_backups.PROGRAM.unit: "running backups of volumes fail",
 }

@@ -5,9 +5,8 @@ records      what the databases say of servers, volumes and ports
 corrections  changes of the restored data before it is used, so that no running server is harmed
 credentials  Identity's credentials, encrypted again with the current key
 afterwards   OVN, Placement, service passwords and caches, after the exchange
-ovn_recovery the same for OVN, after its databases have lost their majority for good
-broker_recovery
-             a new cluster of brokers, in the same case
+restored_accounts
+             restarts of API servers whose accounts a restore has replaced
 differences  what only an operator can solve, each with its command
 pending      those differences in the state folder, for `quorate status`
 """

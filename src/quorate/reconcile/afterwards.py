@@ -2,31 +2,50 @@
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Awaitable, Callable
+from functools import partial
 
-from quorate import node
-from quorate.converge import databases, identity
 from quorate.converge.apply import raise_any, run
 from quorate.design.model import Design
-from quorate.errors import HostError
-from quorate.hosts import CommandFailed, Host, Hosts
+from quorate.errors import QuorateError
+from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts
-from quorate.progress import Say
-from quorate.services import hypervisor, memcached, node_programs
+from quorate.operations import tasks
+from quorate.progress import Progress, Say
+from quorate.reconcile import restored_accounts
+from quorate.services import SERVICES
+from quorate.services.declaration import Restored
+from quorate.services.openstack import memcached
+from quorate.steps.data import databases, identity
 
-TIMEOUT = 3600.0
-"""Seconds. OpenStack's tools compare every object."""
 FLUSH = f"""
 import socket
 with socket.create_connection(("127.0.0.1", {memcached.PORT}), 5) as cache:
     cache.sendall(b"flush_all\\r\\n")
     assert cache.recv(4) == b"OK\\r\\n"
 """
-NEUTRON = "/etc/neutron/neutron.conf"
-HEAL, AUDIT = ("heal_allocations", "--skip-port-allocations"), ("audit", "--delete")
-SUCCESSES = (0, 4)
-"""Exit statuses of both: 4 means that nothing was missing, or that something was deleted."""
+
+
+async def reconcile(
+    hosts: Hosts, design: Design, secret: Callable[[str], bytes], restored: Restored, shown: Progress
+) -> list[QuorateError]:
+    """Makes the cloud agree with the restored tables. One failure doesn't stop the other steps. Returns all."""
+    await flush_caches(hosts, design)
+    steps: dict[str, Callable[[Say], Awaitable[None]]] = {}
+    if "identity" in design.services and restored_accounts.TABLE in restored.tables:
+        steps["Set the passwords of services"] = partial(set_passwords, hosts, design, secret)
+    for name in reversed([*design.services]):  # networks before Placement: running servers need them
+        for task in SERVICES[name].after_restore(restored):
+            steps[task.title] = partial(tasks.run, task, hosts, design, name)
+    failures = []
+    for title, step in steps.items():
+        try:
+            with shown.phase(title) as say:
+                await step(say)
+        except QuorateError as error:
+            failures.append(error)
+    return failures
 
 
 async def flush_caches(hosts: Hosts, design: Design) -> None:
@@ -41,7 +60,7 @@ async def flush_caches(hosts: Hosts, design: Design) -> None:
 
 async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], bytes], say: Say) -> None:
     """Gives the accounts in Identity their current passwords and roles, as `apply` would. Makes no other change."""
-    host = await _any_of(hosts, design, "identity")
+    host = await tasks.any_of(hosts, design, "identity")
     schema = next(each for each in design.schemas if each.name == databases.IDENTITY)
     steps = (
         identity.bootstrap(host.name, schema, secret),
@@ -58,57 +77,3 @@ async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], by
     for step in steps:
         if step.differs(view):
             await run(step, hosts, view, say)
-
-
-async def synchronise_ovn(hosts: Hosts, design: Design) -> None:
-    """Makes OVN's database equal to Neutron's."""
-    await _as_neutron(hosts, design, "patches/ovn_sync", "--ovn-neutron_sync_mode", "repair")
-
-
-async def reconnect_chassis(hosts: Hosts, names: Iterable[str], say: Say) -> None:
-    """Lets compute nodes accept OVN's database on new controllers. They take its low Raft index for stale data.
-
-    Until then they keep their last flows, so this follows `synchronise_ovn`.
-    """
-    control = ("ovn-appctl", "--target=ovn-controller")
-
-    async def reconnect(name: str) -> None:
-        host = await hosts.host(name)
-        if (await host.run(*control, "connection-status")).stdout.strip() != "connected":
-            await host.run("systemctl", "try-restart", hypervisor.METADATA, timeout=TIMEOUT)
-            await host.run(*control, "sb-cluster-state-reset")
-            say(f"{name} connects to OVN again")
-
-    await asyncio.gather(*map(reconnect, names))
-
-
-async def refresh_addresses(hosts: Hosts, design: Design, servers: Iterable[str]) -> None:
-    """Makes Nova's copy of these servers' ports and floating IPs equal to Neutron's."""
-    await _as_neutron(hosts, design, "tasks/network_caches", text="\n".join(servers))
-
-
-async def _as_neutron(hosts: Hosts, design: Design, program: str, *options: str, text: str = "") -> None:
-    host = await _any_of(hosts, design, "network")
-    under: tuple[str, ...] = ("runuser", "--user", "neutron", "--", "env", f"PYTHONPATH={node_programs.FOLDER}")
-    under += ("python3", "-P", "-c", "import sys; _, text, *sys.argv = sys.argv; exec(text)", node.program(program))
-    await host.run(program, "--config-file", NEUTRON, *options, input=text, under=under, timeout=TIMEOUT)
-
-
-async def synchronise_placement(hosts: Hosts, design: Design, *, deletes: bool) -> None:
-    """Adds the allocations of Nova's servers that Placement lacks. With `deletes`, removes those of no such server."""
-    host = await _any_of(hosts, design, "compute")
-    for words in (AUDIT, HEAL) if deletes else (HEAL,):
-        command = ("nova-manage", "placement", *words)
-        done = await host.run(*command, under=("runuser", "--user", "nova", "--"), check=False, timeout=TIMEOUT)
-        if done.status not in SUCCESSES:
-            raise CommandFailed(host.name, command, done.status, done.stdout, done.stderr)
-
-
-async def _any_of(hosts: Hosts, design: Design, service: str) -> Host:
-    *others, last = design.services[service].hosts
-    for name in others:
-        try:
-            return await hosts.host(name)
-        except HostError:
-            continue
-    return await hosts.host(last)

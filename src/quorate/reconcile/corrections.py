@@ -6,11 +6,12 @@ They are made in the second server, before the exchange. So no service ever sees
 from collections.abc import Container, Iterator
 from dataclasses import dataclass, replace
 
-from quorate.backup.scratch import Table
 from quorate.reconcile.reality import Domain, Reality
-from quorate.reconcile.records import SERVERS, VOLUMES, Records, literal
+from quorate.reconcile.records import VOLUMES, Records, literal
+from quorate.services.compute.after_restore import ALLOCATIONS, SERVERS
+from quorate.services.declaration import Table
 
-BINDINGS, ALLOCATIONS = ("neutron", "ml2_port_bindings"), ("placement", "allocations")
+BINDINGS = ("neutron", "ml2_port_bindings")
 
 RUNS = "UPDATE nova.instances SET vm_state = 'active', power_state = 1, task_state = NULL WHERE uuid = {server};"
 MOVES = {

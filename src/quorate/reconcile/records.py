@@ -5,12 +5,13 @@ from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from quorate.backup.scratch import Table
 from quorate.hosts import Host
 from quorate.node.backups.scratch import client
+from quorate.services.compute.after_restore import SERVERS
+from quorate.services.declaration import Table
+from quorate.services.network.after_restore import PORTS
 
-SERVERS, ATTACHMENTS = ("nova", "instances"), ("nova", "block_device_mapping")
-VOLUMES, PORTS = ("cinder", "volumes"), ("neutron", "ports")
+ATTACHMENTS, VOLUMES = ("nova", "block_device_mapping"), ("cinder", "volumes")
 TABLES = (SERVERS, ATTACHMENTS, VOLUMES, PORTS)
 TIMEOUT = 300.0
 

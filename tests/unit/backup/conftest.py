@@ -17,7 +17,7 @@ from quorate.backup.targets import Target
 from quorate.cluster.loading import load
 from quorate.credentials import age
 from quorate.hosts import Endpoint, Hosts
-from quorate.services.database import binary_log
+from quorate.services.database.mariadb import binary_log
 
 __all__ = ["sshd"]
 

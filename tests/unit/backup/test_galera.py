@@ -25,8 +25,8 @@ from quorate.backup.signed import Unusable
 from quorate.cli.site import Site
 from quorate.node.galera import servers as galera_servers
 from quorate.node.galera import state as galera_state
-from quorate.services import galera
-from quorate.services.backup_schedule import RESULT
+from quorate.services.blocks.backup_schedule import RESULT
+from quorate.services.database import galera
 
 pytestmark = pytest.mark.needs(GALERA, "rclone", "age", "mariadb-backup", "zstd", "sshd")
 

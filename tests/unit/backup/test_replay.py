@@ -18,9 +18,9 @@ from tests.unit.hosts.conftest import Sshd
 from quorate.backup import logs, making, replay
 from quorate.backup.catalogue import Backup, Unusable, before
 from quorate.backup.targets import Target
-from quorate.converge.databases import CLIENT
 from quorate.errors import HostError
 from quorate.progress import Silent
+from quorate.steps.data.databases import CLIENT
 
 
 def next_second() -> int:

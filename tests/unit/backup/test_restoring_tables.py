@@ -9,9 +9,9 @@ from tests.unit.backup.conftest import scratch_of
 from tests.unit.hosts.conftest import Sshd
 
 from quorate.backup import making, selection
-from quorate.backup.scratch import Table
 from quorate.backup.targets import Target
 from quorate.errors import HostError, InputError, Refused
+from quorate.services.declaration import Table
 
 STAMP = "20270201_030000"
 KEPT = f"keystone_replaced_{STAMP}"

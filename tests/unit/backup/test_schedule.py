@@ -25,10 +25,10 @@ from quorate.backup.targets import Target
 from quorate.cli.backup_target import open_target
 from quorate.cli.site import Site
 from quorate.cluster.backup_places import parse
-from quorate.converge.files import write
 from quorate.credentials import age
 from quorate.node.backups import installations
-from quorate.services.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT, VERIFIED_RESULT
+from quorate.services.blocks.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT, VERIFIED_RESULT
+from quorate.steps.host.files import write
 
 __all__ = ["s3"]
 

@@ -18,7 +18,7 @@ from quorate.cli.backup_target import open_target
 from quorate.cli.site import Site
 from quorate.cluster.loading import load
 from quorate.design import work_out
-from quorate.services.backup_schedule import IMAGES_RESULT, IMAGES_TIMER
+from quorate.services.blocks.backup_schedule import IMAGES_RESULT, IMAGES_TIMER
 
 DAYS = [f"2026070{day}T000000Z" for day in (1, 2, 3)]
 

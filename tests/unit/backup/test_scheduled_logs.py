@@ -25,7 +25,7 @@ from quorate.backup.targets import Target
 from quorate.cli.backup_target import open_target
 from quorate.cli.site import Site
 from quorate.node.backups.changes import Log, Part, Position, missing
-from quorate.services.backup_schedule import LOGS_RESULT
+from quorate.services.blocks.backup_schedule import LOGS_RESULT
 
 __all__ = ["s3", "site"]
 

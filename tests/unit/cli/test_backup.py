@@ -14,7 +14,7 @@ from quorate.cli.main import commands
 from quorate.cli.site import Site
 from quorate.credentials.secrets import Secrets
 from quorate.errors import InputError
-from quorate.services.database import BACKUP_PACKAGES
+from quorate.services.database.mariadb import BACKUP_PACKAGES
 
 CONTENT = b"sealed"
 MADE = Backup(

@@ -8,9 +8,9 @@ from typer.testing import CliRunner
 
 from quorate.cli import cluster, keys
 from quorate.cli.site import Site
-from quorate.converge import rotation
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import InputError
+from quorate.operations import rotation
 
 app = typer.Typer()
 cluster.register(app)

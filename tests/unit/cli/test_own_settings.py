@@ -9,8 +9,8 @@ from typer.testing import CliRunner
 
 from quorate.cli import check, cluster
 from quorate.cli.site import Site, load
-from quorate.converge import files
 from quorate.errors import InputError
+from quorate.steps.host import files
 
 FILE = """\
 cluster: lab

@@ -6,14 +6,14 @@ from collections.abc import Mapping
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.converge import plan, steps
-from quorate.converge.databases import PLUGIN, password_hash
-from quorate.converge.identity import INTERFACES, PROJECT
-from quorate.converge.step import Phase, Step
 from quorate.credentials.keyring import KeyRing
 from quorate.design import work_out
 from quorate.design.model import Design
 from quorate.hosts.facts import CommandOutput, FileState, HostState, KeysState, Revisions, SqlState, UnitState
 from quorate.services.openstack import REGION
+from quorate.steps.data.databases import PLUGIN, password_hash
+from quorate.steps.data.identity import INTERFACES, PROJECT
+from quorate.steps.step import Phase, Step
 
 from .settled import MONITOR
 

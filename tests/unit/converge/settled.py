@@ -8,9 +8,7 @@ from lxml import etree
 
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
-from quorate.converge import devices, steps, volumes
-from quorate.converge.files import write
-from quorate.converge.step import Step, View
+from quorate.converge import steps
 from quorate.design import Design, cib, work_out
 from quorate.hosts import CommandFailed, Result
 from quorate.hosts.facts import (
@@ -27,7 +25,10 @@ from quorate.hosts.facts import (
     UnitState,
     VolumeGroup,
 )
-from quorate.services import node_programs
+from quorate.services.blocks import node_programs
+from quorate.steps.host.files import write
+from quorate.steps.step import Step, View
+from quorate.steps.storage import devices, volumes
 
 FILE = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: drbd, on: [ctl1, ctl2]}}\n"
 CLUSTER: Cluster = load(FILE, "lab.yaml")

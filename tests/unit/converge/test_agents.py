@@ -11,10 +11,10 @@ from tests.unit.design.test_cib import run, save, transition
 from tests.unit.design.test_placement import before_the_start, moves, set_
 from tests.unit.design.test_successors import DESIGN, FILE, former
 
-from quorate.converge.agents import MAINTENANCE, ExchangeAgents, in_maintenance
-from quorate.converge.cluster import Configure
-from quorate.converge.step import View
 from quorate.design.successors import with_successors
+from quorate.steps.pacemaker.agents import MAINTENANCE, ExchangeAgents, in_maintenance
+from quorate.steps.pacemaker.cluster import Configure
+from quorate.steps.step import View
 
 from .settled import settled
 

@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 import pytest
 
 from quorate.converge import Converging, HostsFailed, Obstructed, Phase, StepFailed, apply
-from quorate.converge.files import WriteFile
-from quorate.converge.step import Step, View
 from quorate.errors import HostError
 from quorate.hosts import Hosts, NewFile, Unreachable
 from quorate.hosts.facts import HostState, Request
 from quorate.progress import Say, Silent
+from quorate.steps.host.files import WriteFile
+from quorate.steps.step import Step, View
 
 from .settled import CLUSTER, DESIGN, settled, spoilt
 

@@ -6,10 +6,11 @@ import dataclasses
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge import aside, volumes
-from quorate.converge.aside import Aside
 from quorate.design import work_out
 from quorate.hosts.facts import DrbdState, GaleraState, HostState, LogicalVolume, SqlState
+from quorate.steps.removal import aside
+from quorate.steps.removal.aside import Aside
+from quorate.steps.storage import volumes
 
 from .settled import DESIGN, DONE, GIB, Recorder, lvm, settled
 

@@ -7,11 +7,13 @@ from collections.abc import Iterable, Mapping
 
 import pytest
 
-from quorate.converge import balancing, plan, restarts
-from quorate.converge.balancing import RequireTlsOfServers, WriteBalancer
-from quorate.converge.step import Phase
+from quorate.converge import plan
 from quorate.hosts.facts import CommandOutput, HostState
-from quorate.services import front, plain_servers
+from quorate.services import front
+from quorate.services.front import plain_servers
+from quorate.steps.pacemaker import balancing, restarts
+from quorate.steps.pacemaker.balancing import RequireTlsOfServers, WriteBalancer
+from quorate.steps.step import Phase
 
 from .api_services import BEGUN, DESIGN, LATER, STEPS, settled
 from .settled import MONITOR, Recorder

@@ -4,9 +4,9 @@ import asyncio
 
 from quorate.cluster.loading import load
 from quorate.converge import steps
-from quorate.converge.brokers import RemoveStreams
 from quorate.design import work_out
 from quorate.hosts.facts import HostState
+from quorate.steps.data.brokers import RemoveStreams
 
 from .settled import Recorder, secret
 

@@ -9,15 +9,16 @@ from collections.abc import Mapping, Sequence
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge import ComputeNodes, compute_nodes, hypervisors, obstacles
+from quorate.converge import ComputeNodes, compute_nodes, obstacles
 from quorate.converge.compute_nodes import DOWN, UNKNOWN, UNREGISTERED, UP, Result, look
-from quorate.converge.step import Phase
 from quorate.design import work_out
 from quorate.errors import HostError
 from quorate.hosts import Hosts, NewFile, Unreachable
 from quorate.hosts import Result as Answer
 from quorate.hosts.facts import FileState, HostState, Release, Request, SqlState, UnitState
 from quorate.progress import Silent
+from quorate.steps.host import hypervisors
+from quorate.steps.step import Phase
 
 from .api_services import secret
 

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge import departed
-from quorate.converge.departed import KEY, Clean, Remember, Stop
 from quorate.design import corosync, work_out
 from quorate.errors import Refused
 from quorate.hosts import Endpoint, Result, Unreachable
 from quorate.hosts.facts import CommandOutput, DrbdState, FileState, HostState
 from quorate.node.inspection.host import corosync_addresses
+from quorate.steps.removal import departed
+from quorate.steps.removal.departed import KEY, Clean, Remember, Stop
 
 NODES = ("ctl1", "ctl2", "ctl3")
 BEFORE = load(b"cluster: lab\nnodes: [ctl1, ctl2, ctl3, ctl4]\nservices: {database: {on: [ctl1, ctl4]}}\n", "lab.yaml")

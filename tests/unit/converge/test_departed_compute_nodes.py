@@ -10,14 +10,15 @@ import pytest
 from tests.waiting import await_that
 
 from quorate.cluster.loading import load
-from quorate.converge import departed_compute_nodes, plan
-from quorate.converge.departed_compute_nodes import Remember, Remove, delete_chassis
-from quorate.converge.step import Phase
+from quorate.converge import plan
 from quorate.design import work_out
 from quorate.errors import HostError, Refused
 from quorate.hosts import Endpoint, Result, Unreachable
 from quorate.hosts.facts import HostState, SqlState
-from quorate.services.chassis import chassis_id
+from quorate.services.network.chassis import chassis_id
+from quorate.steps.removal import departed_compute_nodes
+from quorate.steps.removal.departed_compute_nodes import Remember, Remove, delete_chassis
+from quorate.steps.step import Phase
 
 from .api_services import secret
 

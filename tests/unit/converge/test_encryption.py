@@ -13,19 +13,19 @@ import pytest
 from tests import mariadb
 from tests.ports import free_port
 
-from quorate.converge import marks
-from quorate.converge.databases import CreateSchemas
-from quorate.converge.encryption import ReadCertificate, RequireTls
-from quorate.converge.files import write
-from quorate.converge.step import Step, View
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names, read_pair
 from quorate.hosts.facts import HostState
 from quorate.hosts.inspection import host_state
 from quorate.node.inspection import host as inspect
 from quorate.node.inspection import sql as inspect_sql
-from quorate.services import database
+from quorate.services.database import mariadb as database
 from quorate.services.parts import Schema
+from quorate.steps import marks
+from quorate.steps.data.databases import CreateSchemas
+from quorate.steps.data.encryption import ReadCertificate, RequireTls
+from quorate.steps.host.files import write
+from quorate.steps.step import Step, View
 
 from .api_services import DESIGN
 

@@ -7,13 +7,15 @@ from collections.abc import Mapping
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge import managed, obstacles, restarts
-from quorate.converge.databases import SetVariables
-from quorate.converge.managed import Managed
-from quorate.converge.restarts import RestartManaged
+from quorate.converge import obstacles
 from quorate.design import work_out
 from quorate.hosts.facts import CommandOutput, FileState, GaleraState, HostState, Request, SqlState, UnitState
-from quorate.services import database, galera
+from quorate.services.database import galera
+from quorate.services.database import mariadb as database
+from quorate.steps.data.databases import SetVariables
+from quorate.steps.pacemaker import managed, restarts
+from quorate.steps.pacemaker.managed import Managed
+from quorate.steps.pacemaker.restarts import RestartManaged
 
 from .settled import CLUSTER, DESIGN, MONITOR, Recorder, settled
 

@@ -7,13 +7,14 @@ from pathlib import Path
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge import leftovers, plan
-from quorate.converge.leftovers import PLACES, RemoveAccounts, RemoveFiles
-from quorate.converge.step import Phase
+from quorate.converge import plan
 from quorate.design import Design, work_out
 from quorate.hosts import Result
 from quorate.hosts.facts import HostState, OwnFile
 from quorate.node.inspection import files as inspect_files
+from quorate.steps.removal import leftovers
+from quorate.steps.removal.leftovers import PLACES, RemoveAccounts, RemoveFiles
+from quorate.steps.step import Phase
 
 NODES = "cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: "
 WHOLE = (

@@ -10,14 +10,15 @@ import pytest
 from tests import mariadb
 from tests.mariadb import Server
 
-from quorate.converge import locks, migrations
-from quorate.converge.databases import CLIENT
-from quorate.converge.migrations import Migrate
 from quorate.errors import HostError, Refused
 from quorate.hosts import CommandFailed, Result
 from quorate.hosts.facts import CommandOutput, HostState, Revisions
 from quorate.node.inspection.sql import UNFINISHED
 from quorate.services.parts import Schema
+from quorate.steps import locks
+from quorate.steps.data import migrations
+from quorate.steps.data.databases import CLIENT
+from quorate.steps.data.migrations import Migrate
 
 from .settled import MONITOR
 

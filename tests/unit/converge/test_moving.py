@@ -9,13 +9,15 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import moving, obstacles, steps, volumes
+from quorate.converge import obstacles, steps
 from quorate.converge.plan import differing
-from quorate.converge.replication import Synchronise
-from quorate.converge.step import Phase
 from quorate.design import Design, cib, work_out
 from quorate.hosts import Result
 from quorate.hosts.facts import CommandOutput, DrbdState, HostState, Lvm
+from quorate.operations import moving
+from quorate.steps.step import Phase
+from quorate.steps.storage import volumes
+from quorate.steps.storage.replication import Synchronise
 
 from .settled import BLANK, DATA, DESIGN, DONE, FILE, Recorder, lvm, secret, settled
 

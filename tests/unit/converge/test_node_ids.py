@@ -7,11 +7,11 @@ from collections.abc import Mapping
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge.files import WriteCorosyncConf
 from quorate.converge.plan import steps
 from quorate.design import work_out
 from quorate.hosts.facts import FileState, HostState
 from quorate.node.inspection.host import corosync_nodes
+from quorate.steps.host.files import WriteCorosyncConf
 
 from .settled import secret
 

@@ -8,19 +8,22 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import migrations, obstacles, plan, restarts, staging, steps
-from quorate.converge.brokers import SetPassword
-from quorate.converge.cluster import Configure
-from quorate.converge.databases import PLUGIN, password_hash
-from quorate.converge.first import ChooseFirst
-from quorate.converge.identity import GRANTED, PROJECT
-from quorate.converge.migrations import Migrate, RegisterCell
-from quorate.converge.step import Phase, View
+from quorate.converge import obstacles, plan, steps
 from quorate.design import cib as design_cib
 from quorate.design import work_out
 from quorate.design.model import Design
 from quorate.hosts.facts import CommandOutput, FileState, HostState, Revisions, SqlState
-from quorate.services import image, rabbitmq
+from quorate.services import image
+from quorate.services.messaging import rabbitmq
+from quorate.steps.data import migrations
+from quorate.steps.data.brokers import SetPassword
+from quorate.steps.data.databases import PLUGIN, password_hash
+from quorate.steps.data.first import ChooseFirst
+from quorate.steps.data.identity import GRANTED, PROJECT
+from quorate.steps.data.migrations import Migrate, RegisterCell
+from quorate.steps.pacemaker import restarts, staging
+from quorate.steps.pacemaker.cluster import Configure
+from quorate.steps.step import Phase, View
 
 from .api_services import CLUSTER, DESIGN, FILE, OWN_PHASES, RING, STEPS, due, secret, settled
 from .settled import MONITOR, Recorder

@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from quorate.converge import marks, packages
 from quorate.converge.plan import differing
-from quorate.converge.step import Phase
+from quorate.steps import marks
+from quorate.steps.host import packages
+from quorate.steps.step import Phase
 
 from .settled import STEPS, spoilt
 

@@ -6,12 +6,12 @@ import dataclasses
 import pytest
 from tests.unit.node.test_fence_peer import FENCED, LOST, MEMBER, document
 
-from quorate.converge import recovery
 from quorate.errors import HostError, Refused
 from quorate.hosts import Result, Unreachable
 from quorate.hosts.facts import CommandOutput, DrbdState, HostState
 from quorate.hosts.generations import Generations, Relation
 from quorate.node.agents.fence_peer import constraint
+from quorate.operations import recovery
 
 from .settled import DESIGN, settled
 

@@ -8,8 +8,7 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import managed, plan, restarts, steps
-from quorate.converge.step import Phase
+from quorate.converge import plan, steps
 from quorate.design import cib as design_cib
 from quorate.design import work_out
 from quorate.design.firewall import RULES, UNIT
@@ -17,6 +16,8 @@ from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import CommandFailed
 from quorate.hosts.facts import CommandOutput, HostState, UnitState
+from quorate.steps.pacemaker import managed, restarts
+from quorate.steps.step import Phase
 
 from .api_services import BEGUN, CLUSTER, DESIGN, FILE, LATER, STEPS, due, secret, settled, with_file
 from .settled import MONITOR, Recorder

@@ -8,8 +8,8 @@ import pytest
 from tests import mariadb
 
 from quorate.cluster.loading import load
-from quorate.converge import restored_accounts
 from quorate.design import work_out
+from quorate.reconcile import restored_accounts
 
 CLOUD = Path(__file__).parents[3] / "examples" / "cloud.yaml"
 DESIGN = work_out(load(CLOUD.read_bytes(), CLOUD.name))

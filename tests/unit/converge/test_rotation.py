@@ -7,15 +7,16 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from quorate.converge import keys, rotation
-from quorate.converge.keys import Comparison, WriteKeys, compare
-from quorate.converge.obstacle import Obstructed
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
 from quorate.hosts.facts import FileState, HostState, KeysState
+from quorate.operations import rotation
 from quorate.services.identity import ROTATION
 from quorate.services.parts import KeyRepository
+from quorate.steps.data import keys
+from quorate.steps.data.keys import Comparison, WriteKeys, compare
+from quorate.steps.obstacle import Obstructed
 
 HOSTS = ("ctl1", "ctl2", "ctl3")
 TOKENS = KeyRepository("identity-tokens", "/keys", "keystone:keystone", HOSTS, max_keys=3)

@@ -6,10 +6,11 @@ from typing import Any
 
 import pytest
 
-from quorate.converge import marks, obstacles
+from quorate.converge import obstacles
 from quorate.converge.plan import differing, requests
-from quorate.converge.step import Phase
 from quorate.hosts.facts import CommandOutput, DrbdState, FileState, HostState, UnitState
+from quorate.steps import marks
+from quorate.steps.step import Phase
 
 from .settled import CLUSTER, DATA, DESIGN, EMPTY_CIB, STEPS, bare, lvm, secret, settled, spoilt
 

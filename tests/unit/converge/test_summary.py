@@ -3,10 +3,10 @@
 import pytest
 
 from quorate.converge import failed_starts
-from quorate.converge.files import WriteFile
-from quorate.converge.step import Planned
 from quorate.converge.summary import by_host
 from quorate.hosts.pacemaker import ClusterStatus, Failure, Instance
+from quorate.steps.host.files import WriteFile
+from quorate.steps.step import Planned
 
 
 @pytest.mark.parametrize(("verbose", "expected"), [(False, "ctl1: write 2 files"), (True, "ctl1: write /a")])

@@ -11,13 +11,16 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import cluster, obstacles, plan, steps, to_galera
-from quorate.converge.files import WriteFile
-from quorate.converge.step import Phase, View
+from quorate.converge import obstacles, plan, steps
 from quorate.design import cib, work_out
 from quorate.hosts import CommandFailed, Result
 from quorate.hosts.facts import CommandOutput, FileState, HostState, Request
-from quorate.services import database, galera
+from quorate.operations import to_galera
+from quorate.services.database import galera
+from quorate.services.database import mariadb as database
+from quorate.steps.host.files import WriteFile
+from quorate.steps.pacemaker import cluster
+from quorate.steps.step import Phase, View
 
 from .settled import EMPTY_CIB, secret, settled
 

@@ -6,11 +6,12 @@ from collections.abc import Mapping
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.converge import obstacles, users
+from quorate.converge import obstacles
 from quorate.converge.plan import differing
-from quorate.converge.step import Phase
 from quorate.design import work_out
 from quorate.hosts.facts import HostState, SystemIds
+from quorate.steps.host import users
+from quorate.steps.step import Phase
 
 from .settled import CLUSTER, DESIGN, STEPS, bare, settled
 

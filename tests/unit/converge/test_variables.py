@@ -14,9 +14,6 @@ from tests import mariadb
 from tests.ports import free_port
 from tests.programs import need
 
-from quorate.converge import files
-from quorate.converge.databases import MEMORY, SetVariables, obstacles
-from quorate.converge.step import View
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
 from quorate.errors import Refused
@@ -25,7 +22,11 @@ from quorate.hosts.facts import HostState
 from quorate.hosts.inspection import host_state
 from quorate.node.inspection import host as inspect
 from quorate.node.inspection import sql as inspect_sql
-from quorate.services import database, database_settings
+from quorate.services.database import database_settings
+from quorate.services.database import mariadb as database
+from quorate.steps.data.databases import MEMORY, SetVariables, obstacles
+from quorate.steps.host import files
+from quorate.steps.step import View
 
 
 def changed_since_read(socket: Path) -> int:

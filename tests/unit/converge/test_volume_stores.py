@@ -6,11 +6,11 @@ from dataclasses import replace
 import pytest
 from tests.unit.services.test_block_storage import cluster
 
-from quorate.converge import volume_stores
-from quorate.converge.files import WriteFile
 from quorate.hosts.facts import Request
 from quorate.hosts.inspection import host_state
 from quorate.node.inspection import host as inspect
+from quorate.steps.host.files import WriteFile
+from quorate.steps.storage import volume_stores
 
 
 @pytest.mark.parametrize(

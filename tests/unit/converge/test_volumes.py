@@ -10,13 +10,14 @@ from typing import Any
 
 import pytest
 
-from quorate.converge import devices, obstacles, replication, volumes
-from quorate.converge.cluster import RetryVolume
-from quorate.converge.obstacle import Obstructed
+from quorate.converge import obstacles
 from quorate.converge.plan import differing
-from quorate.converge.units import runs_without_pacemaker
 from quorate.hosts.facts import DeviceState, Lvm, Release, UnitState
 from quorate.services.parts import Unit
+from quorate.steps.host.units import runs_without_pacemaker
+from quorate.steps.obstacle import Obstructed
+from quorate.steps.pacemaker.cluster import RetryVolume
+from quorate.steps.storage import devices, replication, volumes
 
 from .settled import BLANK, CLUSTER, DATA, DESIGN, DONE, GIB, STEPS, Recorder, data_device, lvm, settled, spoilt
 

@@ -10,7 +10,7 @@ from quorate.design import work_out
 from quorate.design.model import Design
 from quorate.live import backups, interpret, requests
 from quorate.live.state import Backups
-from quorate.services.backup_schedule import RESULT
+from quorate.services.blocks.backup_schedule import RESULT
 
 TEXT = "cluster: small\nnodes: [a, b, c]\nservices: {database: {backup: {to: 'ssh://me@vault/srv'%s}}}\n"
 HOUR = 3600.0

@@ -32,8 +32,8 @@ from quorate.hosts.inspection import host_state
 from quorate.live import State, faults, interpret, readiness, unmet, wait_until_ready
 from quorate.live.reading import requests
 from quorate.live.state import Replica, ResourceState
-from quorate.services.links import WATCHERS
-from quorate.services.replicated_filesystem import backing_disk_id
+from quorate.services.blocks.links import WATCHERS
+from quorate.services.blocks.replicated_filesystem import backing_disk_id
 
 FILE = b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: {replicated_by: drbd, on: [ctl1, ctl2]}}\n"
 OPTIONS = (

@@ -82,6 +82,8 @@ class Agent:
             folder.chmod(0o755)
             for file in (self.path, *self.path.parent.glob("*.py")):
                 shutil.copy(file, folder)
+            if (package := self.path.with_name("quorate")).exists():
+                shutil.copytree(package, folder / package.name)
             program = folder / self.path.name
             program.chmod(0o755)
             argv = [*within, "ocf-tester", "-n", "tested", str(program)]
@@ -132,7 +134,7 @@ def installed(folder: Path, program: str, **environment: str) -> Agent:
     groups = source("agents/ocf").replace('"/sys/fs/cgroup/system.slice"', repr(f"{folder}/control-groups"))
     write_modules(folder, f"agents/{program}", {"agents/ocf": groups})
     path = folder / program.replace("_", "-")
-    path.write_text(source(f"agents/{program}"))
+    path.write_text(source(f"agents/{program}").replace(" -IS\n", " -ESs\n"))  # it imports from its own folder
     usual = {
         "PATH": f"{folder}/bin:{os.environ['PATH']}",
         "TMPDIR": os.environ["TMPDIR"],

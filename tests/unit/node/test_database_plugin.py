@@ -8,7 +8,7 @@ import pytest
 from tests import mariadb, node_package
 from tests.ports import free_port
 
-from quorate.services import database_plugin
+from quorate.services.openstack import database_plugin
 
 PACKAGES = "/usr/lib/python3/dist-packages"
 pytestmark = pytest.mark.needs("mariadbd", f"{PACKAGES}/oslo_db", f"{PACKAGES}/pymysql")

@@ -9,7 +9,7 @@ import pytest
 from lxml import etree
 from tests.waiting import await_that
 
-from quorate.services.before_stop import FOLDER, before_stop
+from quorate.services.blocks.before_stop import FOLDER, before_stop
 
 from .agents import script
 

@@ -23,7 +23,7 @@ from quorate import node
 from quorate.hosts.ssh import RUN_PROGRAM
 from quorate.node.backups import final_copy
 from quorate.node.galera import start as galera_start
-from quorate.services import galera
+from quorate.services.database import galera
 
 pytestmark = pytest.mark.needs(GALERA, "mariadb-backup", "mbstream")
 

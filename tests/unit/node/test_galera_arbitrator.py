@@ -19,7 +19,7 @@ from tests.waiting import await_that
 from quorate.node import source
 from quorate.node.galera import servers as galera_servers
 from quorate.node.galera import state as galera_state
-from quorate.services import galera_members
+from quorate.services.database import galera_members
 
 pytestmark = pytest.mark.needs(GALERA, "garbd")
 

@@ -19,7 +19,7 @@ from quorate.design import work_out
 from quorate.hosts.inspection import PROGRAM
 from quorate.node.inspection import disks as inspect_disks
 from quorate.node.inspection import host as inspect
-from quorate.services.replicated_filesystem import drbd_resource
+from quorate.services.blocks.replicated_filesystem import drbd_resource
 
 
 def look(request: dict[str, Any]) -> Any:

@@ -10,8 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.converge import aside
-from quorate.converge.databases import CreateSchemas
 from quorate.hosts import Result
 from quorate.hosts.facts import SqlState
 from quorate.hosts.inspection import host_state
@@ -20,6 +18,8 @@ from quorate.node.inspection import files as inspect_files
 from quorate.node.inspection import host as inspect
 from quorate.node.inspection import sql as inspect_sql
 from quorate.services.parts import Schema
+from quorate.steps.data.databases import CreateSchemas
+from quorate.steps.removal import aside
 
 SCHEMAS = tuple(Schema(name, f"sql-{name}", ("ctl1",), (), name, ()) for name in ("keystone", "nova_api"))
 

@@ -39,7 +39,7 @@ def test_keys_are_written_and_removed(tmp_path: Path) -> None:
 
 
 def test_the_program_runs_on_a_node_that_has_nothing_else(tmp_path: Path) -> None:
-    program = program_text("keys", "files").encode()
+    program = program_text("tasks/keys").encode()
     request = {"path": str(tmp_path / "keys"), "owner": OWNER, "group": GROUP, "write": {"1": "key"}, "remove": []}
     done = subprocess.run(
         [sys.executable, "-I", "-S", "-c", RUN_PROGRAM],

@@ -9,7 +9,7 @@ import pytest
 from tests import node_package
 
 from quorate.node import shipping
-from quorate.services import node_programs
+from quorate.services.blocks import node_programs
 
 
 def imports(name):

@@ -7,7 +7,7 @@ import pytest
 from tests import mariadb
 from tests.ports import free_port
 
-from quorate.services import database_plugin
+from quorate.services.openstack import database_plugin
 
 from .test_database_plugin import installed, pytestmark  # noqa: F401
 

@@ -8,7 +8,7 @@ from tests.unit.converge.test_compute_nodes import DESIGN
 
 from quorate.design import work_out
 from quorate.node.units.watchdog import check
-from quorate.services import watchdog
+from quorate.services.blocks import watchdog
 
 
 def suspend(process):

@@ -9,8 +9,9 @@ from quorate.design import work_out
 from quorate.errors import Refused
 from quorate.hosts.facts import HostState
 from quorate.live import ResourceState, brokers, interpret
-from quorate.reconcile.broker_recovery import copies
-from quorate.services import messaging, rabbitmq
+from quorate.operations.broker_recovery import copies
+from quorate.services import messaging
+from quorate.services.messaging import rabbitmq
 
 DESIGN = work_out(load(b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {messaging: }\n", "lab.yaml"))
 FILES = {

@@ -9,7 +9,8 @@ from quorate.errors import InputError
 from quorate.node.inspection import domains
 from quorate.reconcile import corrections, differences, pending
 from quorate.reconcile.reality import Domain, Reality
-from quorate.reconcile.records import SERVERS, TABLES, VOLUMES, Records, Server, Volume
+from quorate.reconcile.records import TABLES, VOLUMES, Records, Server, Volume
+from quorate.services.compute.after_restore import SERVERS
 
 WEB = Domain("s1", "web", "cmp1", 26, True, {"v1": "vdb"}, ["p1"])
 ACTIVE = Server("web", "active", "cmp1")

@@ -20,7 +20,8 @@ from quorate import node
 from quorate.cluster.model import Cluster
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
-from quorate.services import front, plain_servers
+from quorate.services import front
+from quorate.services.front import plain_servers
 from quorate.services.parts import Backend
 
 ANSWER = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok"

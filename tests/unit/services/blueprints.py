@@ -1,32 +1,11 @@
 """The parts of a design that each OpenStack service adds."""
 
-from collections.abc import Callable
-from typing import Any
-
 from quorate.cluster.model import Cluster
-from quorate.services import (
-    block_storage,
-    compute,
-    dashboard,
-    identity,
-    image,
-    network,
-    orchestration,
-    placement,
-)
+from quorate.cluster.schema import APIS
+from quorate.services import BLUEPRINTS
 from quorate.services.parts import Clone, File, Part
 
-ALL = ("identity", "image", "placement", "compute", "network", "block-storage", "orchestration", "dashboard")
-BLUEPRINTS: dict[str, Callable[[Any, Cluster], Part]] = {
-    "identity": identity.blueprint,
-    "image": image.blueprint,
-    "placement": placement.blueprint,
-    "compute": compute.blueprint,
-    "network": network.blueprint,
-    "block-storage": block_storage.blueprint,
-    "orchestration": orchestration.blueprint,
-    "dashboard": dashboard.blueprint,
-}
+ALL = tuple(APIS)
 
 
 def part(name: str, cluster: Cluster) -> Part:

@@ -9,7 +9,7 @@ from tests import node_package
 
 from quorate.cluster.loading import load
 from quorate.design import work_out
-from quorate.services.agents import AGENTS
+from quorate.services.blocks.agents import AGENTS
 from quorate.services.parts import Primitive
 
 TEXT = b"""

@@ -6,7 +6,7 @@ from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.cluster.writing import write
-from quorate.services import iscsi_targets
+from quorate.services.block_storage import iscsi_targets
 from quorate.services.parts import Colocation, Order, Part, Reach
 
 from .blueprints import clones, part, text

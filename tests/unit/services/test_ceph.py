@@ -10,7 +10,9 @@ from quorate.cluster.loading import load
 from quorate.design import secret_names, work_out
 from quorate.errors import InputError
 from quorate.lab import Nodes
-from quorate.services import block_storage, ceph, hypervisor, network
+from quorate.services import block_storage, network
+from quorate.services.blocks import ceph
+from quorate.services.compute import hypervisor
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
 TEXT = (EXAMPLES / "cloud-ceph.yaml").read_text()

@@ -15,7 +15,7 @@ from tests.waiting import await_that
 from quorate.cluster.loading import load
 from quorate.design import work_out
 from quorate.design.model import HostDesign
-from quorate.services import chassis
+from quorate.services.network import chassis
 from quorate.services.parts import Reach
 
 from .blueprints import text

@@ -13,7 +13,7 @@ import pytest
 from tests.programs import need
 
 from quorate.cluster.model import Cluster, Database
-from quorate.services import database
+from quorate.services.database import mariadb as database
 from quorate.services.parts import Order, Primitive
 
 

@@ -11,11 +11,12 @@ import pytest
 from lxml import etree
 
 from quorate.cli.site import Site
-from quorate.converge.files import write
 from quorate.credentials.secrets import new_ceph_key
 from quorate.design import cib, corosync
 from quorate.design.model import HostDesign
-from quorate.services import ceph, front
+from quorate.services import front
+from quorate.services.blocks import ceph
+from quorate.steps.host.files import write
 
 EXAMPLES = sorted((Path(__file__).parents[3] / "examples").glob("*.yaml"))
 

@@ -20,7 +20,9 @@ from quorate.cluster.model import Cluster
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
 from quorate.node.agents import drain_address
-from quorate.services import front, memcached, plain_servers
+from quorate.services import front
+from quorate.services.front import plain_servers
+from quorate.services.openstack import memcached
 from quorate.services.parts import Backend, Clone, Order, Reach
 
 from .balancing import NETWORK, Balancer, Server, with_scripts_of_checkout
@@ -320,7 +322,7 @@ def test_only_root_can_read_the_private_key(cluster: Cluster) -> None:
 
 
 def test_memcached_listens_on_the_addresses_in_the_design(cluster: Cluster, tmp_path: Path) -> None:
-    part = memcached.blueprint(cluster, ("ctl1", "ctl3"))
+    part = memcached.blueprint(cluster, ("ctl1", "ctl3"), ("nova",))
     assert set(part.files) == {"ctl1", "ctl3"}
     (drop_in,) = part.files["ctl3"]
     command = re.search(r"(?m)^ExecStart=(/(?:.*\\\n)*.*)$", "".join(map(str, drop_in.content)))

@@ -18,7 +18,9 @@ from quorate.cluster.model import Cluster
 from quorate.design import work_out
 from quorate.node.galera import eviction as galera_eviction
 from quorate.node.galera import servers as galera_servers
-from quorate.services import backup_schedule, front, galera, galera_members
+from quorate.services import front
+from quorate.services.blocks import backup_schedule
+from quorate.services.database import galera, galera_members
 from quorate.services.parts import Clone
 
 HOSTS = ("ctl1", "ctl2", "ctl3")

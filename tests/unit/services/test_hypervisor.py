@@ -15,7 +15,8 @@ from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.credentials import internal
 from quorate.design import secret_names, work_out
-from quorate.services import compute, hypervisor
+from quorate.services import compute
+from quorate.services.compute import hypervisor
 
 from .blueprints import text
 

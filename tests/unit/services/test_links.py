@@ -9,7 +9,7 @@ from quorate import node
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import cib, work_out
-from quorate.services import links
+from quorate.services.blocks import links
 from quorate.services.parts import AttributeRule, Clone
 
 WHOLE = b"""

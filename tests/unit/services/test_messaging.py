@@ -7,7 +7,8 @@ import pytest
 from quorate import node
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster, Messaging
-from quorate.services import messaging, rabbitmq
+from quorate.services import messaging
+from quorate.services.messaging import rabbitmq
 from quorate.services.parts import Clone, File, Location, Order, Part, Primitive, Reach, Secret
 
 WAYS = ["quorum", "drbd"]

@@ -14,16 +14,13 @@ from tests.programs import need
 
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster, ProviderNetwork
-from quorate.converge import managed
 from quorate.design import work_out
-from quorate.services import (
-    dashboard,
-    identity,
-    memcached,
-    network,
-)
+from quorate.services import dashboard, identity, network
+from quorate.services.openstack import memcached
+from quorate.services.openstack.programs import FOURTH_PROCESSOR
 from quorate.services.parts import Order, Reach, Secret
-from quorate.services.programs import FOURTH_PROCESSOR
+from quorate.services.registry import CACHE_USERS
+from quorate.steps.pacemaker import managed
 
 from .blueprints import ALL, clones, part, text
 
@@ -368,7 +365,7 @@ def test_results_of_token_checks_are_encrypted_and_only_services_reach_memcached
                 options = parser["keystone_authtoken"]
                 assert options["memcache_security_strategy"] == "ENCRYPT"
                 assert options["memcache_secret_key"] == f"<identity-{name}>"
-    assert users == set(memcached.CLIENTS)
+    assert users == set(CACHE_USERS)
 
 
 def test_all_services_make_one_design(whole: Cluster) -> None:

@@ -16,8 +16,8 @@ from quorate.credentials.authority import Authority, certificates_of
 from quorate.errors import Refused
 from quorate.live.ovn import MEMBER, of_server
 from quorate.node.units import ovn_database
-from quorate.reconcile import ovn_recovery
-from quorate.services import ovn
+from quorate.operations import ovn_recovery
+from quorate.services.network import ovn
 from quorate.services.parts import Reach
 
 ADDRESSES = {"ctl1": "127.0.0.11", "ctl2": "127.0.0.12", "ctl3": "127.0.0.13"}

@@ -15,11 +15,11 @@ from tests.programs import need
 from quorate.cluster.findings import Severity
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
-from quorate.converge import files
 from quorate.design import Design, work_out
-from quorate.services.database import VARIABLES, configuration
-from quorate.services.database_settings import DYNAMIC_PATH, STATIC_PATH, TUNABLE, _name, read
-from quorate.services.oslo import oslo_text
+from quorate.services.database.database_settings import DYNAMIC_PATH, STATIC_PATH, TUNABLE, _name, read
+from quorate.services.database.mariadb import VARIABLES, configuration
+from quorate.services.openstack.oslo import oslo_text
+from quorate.steps.host import files
 
 HEAD = """\
 cluster: lab

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from quorate.design.model import Design, ServiceDesign
 from quorate.drill.audit.journals import Entry
 from quorate.drill.faults.targets import Target
-from quorate.services import floating_address, replicated_filesystem
+from quorate.services.blocks import floating_address, replicated_filesystem
 from quorate.services.parts import Primitive
 
 KINDS = {

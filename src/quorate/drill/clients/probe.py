@@ -1,4 +1,4 @@
-"""The interface of a probe. A new one is a module in `drill.probes`, and a line in its `by_service`.
+"""The interface of a probe. A new one is a module in `drill.probes`, named in its service's `DECLARATION`.
 
 A module has two parts: for the probe's process a `load.Client`, run under `if __name__ == "__main__"`, and for the
 drill a `Probe`, created from a `ProbeContext`. It imports `quorate.hosts`, and modules that depend on it, for types

@@ -9,7 +9,7 @@ are blocked from just before that second on, so every acknowledged one must come
 from quorate.drill.faults.fault import Fault, Tools
 from quorate.drill.faults.targets import Target
 from quorate.errors import Refused
-from quorate.services import database
+from quorate.services.database import mariadb as database
 
 
 async def _back_up(tools: Tools, target: Target) -> None:

@@ -4,7 +4,8 @@ from quorate.drill.faults import network
 from quorate.drill.faults.fault import DURATION, Cut, Fault, Tools
 from quorate.drill.faults.power import POWER_LOSS
 from quorate.drill.faults.targets import GATEWAY, Target
-from quorate.services import block_storage, iscsi_targets
+from quorate.services import block_storage
+from quorate.services.block_storage import iscsi_targets
 
 PREFER = """\
 set -e

@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 
 from quorate.cluster.model import Cluster, Use
 from quorate.design.model import Design
-from quorate.services import chassis, links, ovn
+from quorate.services.blocks import links
+from quorate.services.network import chassis, ovn
 
 
 @dataclass(frozen=True)

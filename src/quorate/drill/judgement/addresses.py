@@ -20,7 +20,8 @@ from quorate.drill.server import first
 from quorate.drill.server.first import FirstServer
 from quorate.drill.spec import Drill, active_host
 from quorate.live.state import State
-from quorate.services import floating_address, network
+from quorate.services import network
+from quorate.services.blocks import floating_address
 from quorate.services.parts import Primitive
 
 SERVER = "first-server"

@@ -1,20 +1,14 @@
 """The probe of each service."""
 
 from collections.abc import Callable, Mapping
+from pkgutil import resolve_name
 
 from quorate.drill.clients.probe import Probe, ProbeContext
-from quorate.drill.probes import block_storage, compute, dashboard, identity, image, messaging, placement, sql
+from quorate.services import SERVICES
 
 PROBES: Mapping[str, Callable[[ProbeContext], Probe]] = {
-    "database": sql.Sql,
-    "messaging": messaging.Messaging,
-    "identity": identity.Identity,
-    "image": image.Image,
-    "placement": placement.Placement,
-    "compute": compute.Compute,
-    "block-storage": block_storage.BlockStorage,
-    "dashboard": dashboard.Dashboard,
+    name: resolve_name(f"{__package__}.{each.probe}") for name, each in SERVICES.items() if each.probe
 }
 """By the name of the service."""
-OF_FIRST_SERVER = ("block-storage",)
+OF_FIRST_SERVER = tuple(name for name, each in SERVICES.items() if each.probe_needs_server)
 """The services whose probe needs the first server with its volume."""

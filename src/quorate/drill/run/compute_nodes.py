@@ -10,7 +10,7 @@ from quorate.drill.prediction.forecast import Forecast
 from quorate.drill.spec import Drill
 from quorate.errors import InputError, Refused
 from quorate.hosts.waiting import until
-from quorate.services.hypervisor import COMPUTE
+from quorate.services.compute.hypervisor import COMPUTE
 
 
 def spare_gateways(drill: Drill) -> list[str]:

@@ -22,7 +22,7 @@ from quorate.errors import QuorateError
 from quorate.hosts.waiting import until
 from quorate.live.state import State
 from quorate.progress import Progress
-from quorate.services import database
+from quorate.services.database import mariadb as database
 
 
 def obstacle(fault: Fault, design: Design) -> str:

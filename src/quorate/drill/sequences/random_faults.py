@@ -14,7 +14,7 @@ from quorate.drill.faults import FAULTS, KILL, POWER_LOSS, Fault, Lost, overlap
 from quorate.drill.run.overlap import obstacle
 from quorate.drill.run.saved import DrillStep
 from quorate.drill.spec import Drill
-from quorate.services import database
+from quorate.services.database import mariadb as database
 
 MOVES = frozenset({"address", "certificate", "volume"})
 """The values of `Fault.service_needs` that exist only on a service's active node."""

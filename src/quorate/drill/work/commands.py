@@ -9,13 +9,13 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 
 from quorate import live
-from quorate.converge.step import Phase
 from quorate.drill.tools import own_commands
 from quorate.drill.tools.own_commands import Command
 from quorate.drill.work.work import SCHEMA, TABLE, Work
 from quorate.errors import QuorateError
 from quorate.hosts.errors import last_lines
-from quorate.services import database
+from quorate.services.database import mariadb as database
+from quorate.steps.step import Phase
 
 ROWS = 50_000
 """Enough that the copy of the table outlasts the injection of a fault."""

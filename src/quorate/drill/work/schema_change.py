@@ -3,8 +3,8 @@
 import asyncio
 import math
 
-from quorate.converge.databases import CLIENT
 from quorate.drill.work.work import TABLE, Work
+from quorate.steps.data.databases import CLIENT
 
 SECONDS = 6.0
 """Processor time of the change on one server. MariaDB allows no function that sleeps in a column."""

@@ -4,7 +4,7 @@ from quorate.drill.judgement.replicas import parse_proc_drbd
 from quorate.drill.tools import standby
 from quorate.drill.work.work import Work
 from quorate.node.galera import start as galera_start
-from quorate.services import galera
+from quorate.services.database import galera
 
 
 class StateTransfer(Work):

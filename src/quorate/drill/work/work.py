@@ -5,12 +5,12 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.converge.databases import CLIENT
 from quorate.drill.spec import Drill, active_host
 from quorate.errors import HostError, QuorateError
 from quorate.hosts.waiting import until
-from quorate.services import database
+from quorate.services.database import mariadb as database
 from quorate.services.parts import ServiceDesign
+from quorate.steps.data.databases import CLIENT
 
 SCHEMA = "quorate_drill_work"
 """The database with the test data. A restore keeps the replaced one under a name that begins like this."""

@@ -2,8 +2,8 @@
 
 A node that loses its link to the clients' network is still a member over the other ring, so Pacemaker notices nothing.
 The agent starts a process, the watcher. Every two seconds it sends ICMP echo requests to the other nodes on each
-network. It sets `link-NETWORK` to 0 if no node answers, and to 1 once one answers again. `quorate.services.links` has
-the rules on these attributes.
+network. It sets `link-NETWORK` to 0 if no node answers, and to 1 once one answers again.
+`quorate.services.blocks.links` has the rules on these attributes.
 
 - **A monitor only looks at the age of the watcher's last check**, in a shell (`links.sh`). If the watcher has failed or
   hangs, the monitor calls this program. It checks the links itself, so the cluster gets the reason if that fails, and

@@ -33,17 +33,18 @@ from ipaddress import IPv4Interface
 
 from quorate.cluster.facility import Kind, Need
 from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Image, Messaging, Network, NetworkService, Use
-from quorate.cluster.service_checks import DEPENDS_ON
+from quorate.cluster.schema import DEPENDS_ON
 from quorate.design.model import Design
 from quorate.proof.dependencies.cutsets import cut_sets
 from quorate.proof.dependencies.hardware import Hardware
 from quorate.proof.dependencies.tree import BALANCED, FLOATING_IPS, NEW_SERVERS, QUORUM, Tree
-from quorate.services import links, ovn
-from quorate.services.chassis import gateways_needed
-from quorate.services.database import ADDRESS
+from quorate.services.blocks import links
+from quorate.services.blocks.replicated_filesystem import clone_id
+from quorate.services.database.mariadb import ADDRESS
 from quorate.services.front import ADDRESS as FRONT
+from quorate.services.network import ovn
+from quorate.services.network.chassis import gateways_needed
 from quorate.services.parts import Location, Primitive
-from quorate.services.replicated_filesystem import clone_id
 
 WATCHES = ("ocf:pacemaker:ping", "ocf:heartbeat:ethmonitor")
 """Resource agents of others that report a dead link to Pacemaker."""

@@ -29,7 +29,7 @@ from quorate.proof.dependencies.tree import FLOATING_IPS, NEW_SERVERS, Tree
 from quorate.proof.dependencies.why import Why, causes, explain
 from quorate.proof.evidence import Spot
 from quorate.proof.lint.run import Finding
-from quorate.services import chassis
+from quorate.services.network import chassis
 
 
 @dataclass(frozen=True)

@@ -44,7 +44,7 @@ from quorate.proof.scheduler.simulation import (
 from quorate.proof.scheduler.transition import Action
 from quorate.proof.scheduler.votes import is_quorate
 from quorate.proof.services import Service
-from quorate.services.links import PREFIX
+from quorate.services.blocks.links import PREFIX
 
 WORKERS = 2
 """Parallel simulations if the number of processors is unknown."""

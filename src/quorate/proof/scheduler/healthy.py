@@ -11,7 +11,7 @@ from quorate.proof.evidence.pacemaker import Operation, Primitive, is_true, valu
 from quorate.proof.lint.resources import PROMOTED, monitors
 from quorate.proof.scheduler.coordinator import elect
 from quorate.proof.scheduler.transition import enter
-from quorate.services.links import DEAD, PREFIX
+from quorate.services.blocks.links import DEAD, PREFIX
 
 SCHEMA = "pacemaker-3.9"
 """The latest schema that Pacemaker 2.1 and 3.0 both accept. Newer CIBs are passed under this name."""

@@ -1,0 +1,12 @@
+"""Procedures of several steps on a running cluster. Each can be interrupted, and continues when it is repeated.
+
+`apply` runs the two moves when the cluster file asks for them. The others have commands.
+
+moving           a replica that moves to another host
+to_galera        the database, from a volume into a Galera cluster
+rotation         the rotation of these keys
+recovery         an operator's choice between two copies of a volume
+ovn_recovery     OVN's databases, after they have lost their majority for good
+broker_recovery  a new cluster of brokers, in the same case
+tasks            runs the commands that a service declares, such as those after a restore
+"""

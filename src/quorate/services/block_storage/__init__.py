@@ -1,0 +1,183 @@
+"""Block storage: Cinder's API and scheduler on every node, and a single volume service.
+
+Without a distributed lock manager, two volume services would change the same volume at once. So only one runs, on any
+node. All nodes use the cluster's name as `host`, so a volume still belongs to the service after that has moved.
+
+With the store `drbd` the volumes are on a replicated volume group (`quorate.services.block_storage.iscsi_targets`), and
+the volume service follows it. With another store they are elsewhere, and the store's options are those of Cinder's
+driver. NFS has two of ours, `export` and `mount_options`; Cinder itself mounts the export.
+
+Without a store the site defines Cinder's back ends in files in `/etc/cinder/cinder.conf.d`, which must be the same on
+all nodes. Without any back end the volume service would exit, and the cluster would never be ready. So there is always
+one: a volume group with the name `GROUP`. It is used only if an operator creates it, and its volumes aren't replicated.
+
+iscsi_targets   volumes of Cinder on a replicated volume group, exported over iSCSI
+initiator       the iSCSI initiator of compute nodes
+volume_backups  Cinder's backup service
+"""
+
+from dataclasses import replace
+
+from quorate.cluster.model import BlockStorage, Cluster, Services, Store, is_replicated
+from quorate.services import openstack
+from quorate.services.block_storage import iscsi_targets, volume_backups
+from quorate.services.blocks import ceph, external_stores
+from quorate.services.blocks.own_settings import Default
+from quorate.services.declaration import Declaration
+from quorate.services.openstack import Program, Service, Settings
+from quorate.services.openstack.programs import HANG_TIMER
+from quorate.services.parts import Endpoint, Part, join
+
+NAME = "block-storage"
+PORT = 8776
+CONFIG = "/etc/cinder/cinder.conf"
+STATE = "/var/lib/cinder"
+PACKAGES = "/usr/lib/python3/dist-packages/cinder"
+GROUP = "cinder-volumes"
+VOLUME_SERVICE = f"{NAME}-volume"
+"""The resource of cinder-volume."""
+
+RBD = "cinder.volume.drivers.rbd.RBDDriver"
+DRIVERS = {"nfs": "cinder.volume.drivers.nfs.NfsDriver", "ceph": RBD, "rbd": RBD}
+"""By kind of store. Others are the path of a driver."""
+
+
+def blueprint(block_storage: BlockStorage, cluster: Cluster) -> Part:
+    """Cinder's programs on the nodes of `on`, and the volume group if they have one."""
+    service = _service(block_storage, cluster)
+    storage = Part()
+    if is_replicated(block_storage):
+        storage = iscsi_targets.blueprint(block_storage, VOLUME_SERVICE, cluster)
+        service = replace(
+            service,
+            active_resource=iscsi_targets.TARGETS,
+            volume=iscsi_targets.VOLUME,
+            needs_volume=False,  # the APIs work on both hosts
+            volume_resources=iscsi_targets.RESOURCES,
+        )
+    elif block_storage.store and block_storage.store.kind == "nfs":
+        storage = Part(units=dict.fromkeys(block_storage.on, external_stores.PORT_MAPPER))
+    backups = (
+        volume_backups.clients(block_storage.backup, block_storage.on, cluster) if block_storage.backup else Part()
+    )
+    return join([storage, backups, openstack.blueprint(service, block_storage.on, cluster)])
+
+
+def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
+    migrate, revisions = ("cinder-manage", "db", "sync"), f"{PACKAGES}/db/migrations/versions"
+    url = f"{openstack.public_url(PORT, cluster)}/v3"
+    store, in_ceph = block_storage.store, "volumes" in cluster.ceph_uses
+    return Service(
+        name=NAME,
+        project="cinder",
+        config=CONFIG,
+        settings=settings(block_storage, cluster),
+        packages=external_stores.CLIENTS.get(store.kind, ()) if store else (),
+        files=(*ceph.files("volumes", "cinder", ("cinder-volume.service",), cluster), ceph.attaching_keyring(cluster))
+        if in_ceph
+        else (),
+        programs=(
+            Program(
+                "api",
+                "cinder-api.service",
+                "cinder-api",
+                f"{PACKAGES}/wsgi/api.py",
+                port=PORT,
+            ),
+            Program(
+                "scheduler",
+                "cinder-scheduler.service",
+                "cinder-scheduler",
+                command=(HANG_TIMER, "cinder.cmd.scheduler", "cinder-scheduler"),
+            ),
+            Program(
+                "volume",
+                "cinder-volume.service",
+                "cinder-volume",
+                command=("/usr/bin/cinder-volume",),
+                single=True,
+                privileged=True,
+            ),
+            *((volume_backups.PROGRAM,) if block_storage.backup else ()),
+        ),
+        messaging=True,
+        schemas=(openstack.schema(NAME, "cinder", block_storage.on, migrate, "cinder", revisions),),
+        endpoints=(Endpoint("block-storage", "cinder", "Block storage", url),),
+        accounts=(openstack.account(NAME, "cinder", is_admin=True),),
+    )
+
+
+def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
+    """The sections of cinder.conf."""
+    backend = _backend(block_storage, cluster)
+    (name,) = backend
+    return {
+        "DEFAULT": {
+            **openstack.LOGGING,
+            "state_path": STATE,
+            "host": cluster.name,
+            "auth_strategy": "keystone",
+            "glance_ca_certificates_file": openstack.CA,
+            "glance_num_retries": openstack.PATIENCE,
+            "enabled_backends": Default(name),
+            # Seconds between two measurements of the free space. With LVM, each starts Python four times.
+            "backend_stats_polling_interval": Default("300"),
+            # After a failover it would otherwise finish all interrupted deletions before it takes a request.
+            "volume_service_inithost_offload": Default("true"),
+            **(volume_backups.settings(block_storage.backup, cluster) if block_storage.backup else {}),
+        },
+        **backend,
+        # Locks between the processes of one host. The only volume service needs no others. Two APIs could only miss
+        # that a host attaches the same volume twice at once. With locks in the database, no API could start without it.
+        "coordination": {"backend_url": Default(f"file://{STATE}")},
+        "database": openstack.sql(NAME, "cinder", cluster),
+        "keystone_authtoken": openstack.authtoken(NAME, "cinder", cluster),
+        "service_user": openstack.service_user(NAME, "cinder", cluster) | {"send_service_user_token": "true"},
+        "nova": openstack.service_user(NAME, "cinder", cluster),
+        "oslo_middleware": openstack.BEHIND_FRONT,
+        "oslo_concurrency": {"lock_path": "/run/cinder"},
+        "oslo_messaging_notifications": {"driver": "noop"},
+    }
+
+
+def _backend(block_storage: BlockStorage, cluster: Cluster) -> Settings:
+    """The section of the back end."""
+    if block_storage.store is None:
+        return {
+            "lvm": {
+                "volume_driver": "cinder.volume.drivers.lvm.LVMVolumeDriver",
+                "volume_backend_name": "lvm",
+                "volume_group": GROUP,
+                "target_helper": "lioadm",
+            }
+        }
+    if is_replicated(block_storage):
+        # Cinder would make a thin pool. After a crash LVM must check and repair it before any volume can be used.
+        own = {"lvm_type": Default("default"), **iscsi_targets.settings(block_storage)}
+    else:
+        own = _driver(block_storage.store, cluster)
+    return {"main": {"volume_backend_name": Default("main"), **own}}
+
+
+def _driver(store: Store, cluster: Cluster) -> dict[str, str]:
+    """The driver of an external store, with its options."""
+    own = ceph.of_volumes(cluster) if "volumes" in cluster.ceph_uses else external_stores.driver_options(store)
+    if store.kind == "nfs":
+        host, _, path = external_stores.export(store).partition(":/")
+        mount = external_stores.mount_options(store)
+        own |= {"nas_host": host, "nas_share_path": f"/{path}", "nas_mount_options": mount}
+    return {**own, "volume_driver": DRIVERS.get(store.kind, store.kind)}
+
+
+def _lab_gibibytes(services: Services) -> int:
+    """cinder-backup takes 400 MB on the node that also has the database and the volumes."""
+    return 5 if services.compute and services.block_storage and services.block_storage.backup else 4
+
+
+DECLARATION = Declaration(
+    blueprint,
+    cache_user="cinder",
+    probe="block_storage:BlockStorage",
+    probe_needs_server=True,
+    lab_gibibytes=_lab_gibibytes,
+)

@@ -1,0 +1,149 @@
+"""Compute: Nova's control plane on every node. `hypervisor` has the programs of compute nodes.
+
+Nova's API database lists each cell with the URLs of its database and brokers. Cell 0 has the instances that couldn't be
+scheduled, cell 1 all others. The URLs are templates, which Nova fills in from its configuration (its "Cells" guide,
+"Templated URLs in cell mappings"). They contain no password, so a new password needs no change there.
+
+hypervisor     the programs of compute nodes
+console        consoles of servers: Nova's proxy, and TLS for QEMU's VNC
+migration      moves of servers between compute nodes
+after_restore  makes Placement agree with Nova
+"""
+
+from dataclasses import replace
+
+from quorate.cluster.model import Cluster, Compute
+from quorate.services import openstack
+from quorate.services.blocks.node_programs import launcher
+from quorate.services.blocks.own_settings import Default
+from quorate.services.blocks.slow_nodes import request_limit
+from quorate.services.compute import after_restore, console
+from quorate.services.declaration import Declaration
+from quorate.services.messaging import rabbitmq
+from quorate.services.openstack import Program, Service, Settings
+from quorate.services.parts import Cell, Endpoint, Part, Secret, join
+
+NAME = "compute"
+PORT, METADATA_PORT = 8774, 8775
+CONFIG = "/etc/nova/nova.conf"
+ENTRY = "/usr/lib/quorate/compute_api.py"
+WORKERS = "/usr/lib/quorate/compute_workers.py"
+PACKAGES = "/usr/lib/python3/dist-packages/nova"
+
+LONG_CALL = 300
+"""Seconds for which the API waits for a compute node that is busy, but alive."""
+
+NO_BROKERS = "none:///"
+"""The broker URL that `map_cell0` sets for cell 0, which has no brokers."""
+
+
+def blueprint(compute: Compute, cluster: Cluster) -> Part:
+    """Nova's API, metadata API, conductor, scheduler and console proxy on the nodes of `on`."""
+    first, second = cells(cluster)
+    # Without `--local_cell`, `db sync` migrates cell 0, which it finds in the list of cells.
+    api_sync, sync = ("nova-manage", "api_db", "sync"), ("nova-manage", "db", "sync")
+    main = f"{PACKAGES}/db/main/migrations/versions"
+    cell0 = openstack.schema(NAME, "nova_cell0", compute.on, sync, "nova", main)
+    cell1 = openstack.schema(NAME, "nova", compute.on, (*sync, "--local_cell"), "nova", main)
+    # Both list their versions at `/` without a login.
+    apis = (
+        replace(
+            api := _api("api", "nova-api.service", "osapi_compute", PORT),
+            processes=compute.processes_at(cluster.size),
+            # Nova must give up before uWSGI kills it. Only then does it undo what it has begun, such as an attachment.
+            patience=LONG_CALL + request_limit(cluster),
+            environment=(*api.environment, f"OS_DEFAULT__LONG_RPC_TIMEOUT={LONG_CALL}"),
+        ),
+        replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT), is_public=False),
+    )
+    workers = Program(
+        "conductor",
+        "nova-conductor.service",  # with the scheduler, whose package would only add a unit that starts by itself
+        "nova-conductor",
+        command=(WORKERS,),
+        small_host=tuple(
+            variable
+            for section in ("conductor", "scheduler")
+            for variable in openstack.single_process(compute, CONFIG, section, "workers")
+        ),
+    )
+    service = Service(
+        name=NAME,
+        project="nova",
+        config=CONFIG,
+        settings=settings(cluster),
+        programs=(*apis, workers, console.PROXY),
+        files=(
+            launcher(ENTRY, "patches/compute_api", restarts=tuple(api.unit for api in apis)),
+            launcher(WORKERS, "patches/compute_workers", restarts=(workers.unit, apis[0].unit)),
+        ),
+        databases=("api_database", "database"),
+        messaging=True,
+        schemas=(
+            openstack.schema(NAME, "nova_api", compute.on, api_sync, "nova", f"{PACKAGES}/db/api/migrations/versions"),
+            replace(cell0, cell=first),
+            replace(cell1, cell=second),
+        ),
+        endpoints=(Endpoint("compute", "nova", "Compute", f"{openstack.public_url(PORT, cluster)}/v2.1"),),
+        accounts=(openstack.account(NAME, "nova", is_admin=True),),
+    )
+    return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
+
+
+def _api(name: str, unit: str, module: str, port: int) -> Program:
+    """One of Nova's APIs, from its WSGI module."""
+    environment = (f"QUORATE_NOVA_API=nova.wsgi.{module}",)
+    return Program(name, unit, "nova-api", ENTRY, port=port, health="/", threads=1, environment=environment)
+
+
+def cells(cluster: Cluster) -> tuple[Cell, Cell]:
+    """Cell 0 and cell 1."""
+    brokers = cluster.services.messaging
+    assert brokers, "the checks of the cluster file require brokers for Nova"
+    count = len(rabbitmq.brokers(brokers, cluster))
+    # With several brokers, Nova numbers their variables.
+    numbers = range(1, count + 1) if count > 1 else [""]
+    at = ",".join(f"{{username{n}}}:{{password{n}}}@{{hostname{n}}}:{{port{n}}}" for n in numbers)
+    return _cell("cell0", "nova_cell0", NO_BROKERS), _cell("cell1", "nova", f"{{scheme}}://{at}/{{path}}")
+
+
+def _cell(name: str, schema: str, transport: str) -> Cell:
+    database = f"{{scheme}}://{schema}:{{password}}@{{hostname}}:{{port}}/{schema}?{{query}}"
+    nova, at = ("nova-manage", "cell_v2"), ("--database_connection", database)
+    whole = ("--name", name, "--transport-url", transport, *at)
+    make = (*nova, "map_cell0", *at) if transport == NO_BROKERS else (*nova, "create_cell", *whole)
+    return Cell(name, "nova_api", database, transport, make, (*nova, "update_cell", *whole, "--cell_uuid"), CONFIG)
+
+
+def settings(cluster: Cluster) -> Settings:
+    """The sections of nova.conf."""
+    user = openstack.service_user(NAME, "nova", cluster)
+    return {
+        "DEFAULT": {**openstack.LOGGING, "state_path": "/var/lib/nova"},
+        "api_database": openstack.sql(NAME, "nova_api", cluster),
+        "database": openstack.sql(NAME, "nova", cluster),
+        "keystone_authtoken": openstack.authtoken(NAME, "nova", cluster),
+        "service_user": user | {"send_service_user_token": "true"},
+        "placement": user | openstack.REPEATED,
+        "glance": {"cafile": openstack.CA, "region_name": openstack.REGION, "num_retries": openstack.PATIENCE},
+        "neutron": user
+        | openstack.REPEATED
+        | {
+            "service_metadata_proxy": "true",
+            # Neutron's metadata agents sign their requests with it. Without it, anyone could ask for any instance.
+            "metadata_proxy_shared_secret": (Secret("compute-metadata"),),
+        },
+        "cinder": user | {"os_region_name": openstack.REGION},
+        "cache": openstack.cache(cluster),
+        # On every node. The brokers distribute the work among all of them.
+        "conductor": {"workers": Default("2")},
+        "scheduler": {"workers": Default("2")},
+        "oslo_middleware": openstack.BEHIND_FRONT,
+        "oslo_concurrency": {"lock_path": "/run/nova"},
+        "oslo_messaging_notifications": {"driver": "noop"},
+    }
+
+
+DECLARATION = Declaration(
+    blueprint, cache_user="nova", probe="compute:Compute", lab_gibibytes=lambda _: 4, after_restore=after_restore.tasks
+)

@@ -1,0 +1,196 @@
+"""Hypervisors: the programs of a compute node.
+
+nova-compute starts servers through libvirt, with KVM or, on a host without it, with QEMU's emulation. OVN's controller
+connects them to their networks (`chassis`). Neutron's agent passes their requests for metadata to Nova.
+
+A compute node isn't a member of the cluster. So systemd runs its programs, and starts each again when it ends.
+"""
+
+from collections.abc import Iterator
+
+from quorate.cluster.model import Cluster
+from quorate.services import compute, messaging, network, openstack
+from quorate.services.block_storage import initiator
+from quorate.services.blocks import ceph, external_stores, node_programs
+from quorate.services.blocks.node_programs import launcher
+from quorate.services.blocks.own_settings import Default
+from quorate.services.compute import console, migration
+from quorate.services.network import chassis, ovn
+from quorate.services.network.chassis import CONTROLLER, METADATA, SWITCH
+from quorate.services.openstack import Service, Settings, own_files
+from quorate.services.parts import File, Part, Secret, Unit, join
+
+PACKAGES = (
+    "nova-compute",  # with libvirt and QEMU
+    "neutron-ovn-metadata-agent",
+    "haproxy",  # the agent starts one for each network
+    *migration.PACKAGES,
+)
+LIBVIRT = "libvirtd.service"
+COMPUTE = "nova-compute.service"
+PROGRAM = "/usr/lib/quorate/compute_node.py"
+"""nova-compute, which waits for the controllers."""
+UNITS = (
+    *migration.UNITS,
+    Unit(LIBVIRT, enabled=True, watched=True),
+    Unit(COMPUTE, enabled=True, watched=True),
+    Unit(METADATA, enabled=True, watched=True),
+)
+OWN_UNITS = (COMPUTE, METADATA, CONTROLLER, "ovn-controller.service", chassis.SETTINGS, migration.SSH)
+"""The units that have no other use than the cluster's servers."""
+METADATA_CONFIG = "/etc/neutron/neutron_ovn_metadata_agent.ini"
+SHARED = ("service_user", "placement", "glance", "cinder", "oslo_concurrency", "oslo_messaging_notifications")
+"""Sections of nova.conf that are the same on controllers. All others are for programs that use the database, and
+nova-compute warns if it finds an address of one."""
+
+
+def blueprint(cluster: Cluster) -> Part:
+    """The programs on all compute nodes."""
+    hosts = tuple(cluster.compute_nodes)
+    programs = Part(
+        packages=dict.fromkeys(hosts, PACKAGES),
+        files={host: _files(host, cluster) for host in hosts},
+        units=dict.fromkeys(hosts, UNITS),
+    )
+    return join([chassis.blueprint(hosts, cluster), programs, *_clients(hosts, cluster)])
+
+
+def _clients(hosts: tuple[str, ...], cluster: Cluster) -> Iterator[Part]:
+    """The clients of the stores with volumes and with the disks of servers."""
+    volumes = cluster.services.block_storage
+    kind = volumes.store.kind if volumes and volumes.store else ""
+    if initiator.is_needed(cluster):
+        yield Part(
+            packages=dict.fromkeys(hosts, (initiator.PACKAGE,)),
+            files={host: initiator.files(host, cluster) for host in hosts},
+            units=dict.fromkeys(hosts, initiator.UNITS),
+        )
+    if kind == "nfs":
+        units = dict.fromkeys(hosts, external_stores.PORT_MAPPER)
+        yield Part(packages=dict.fromkeys(hosts, external_stores.CLIENTS[kind]), units=units)
+    has_disks = "servers" in cluster.ceph_uses
+    if has_disks or kind in ("ceph", "rbd"):
+        disks = ceph.files("servers", "nova", (COMPUTE,), cluster) if has_disks else ()
+        yield Part(
+            packages=dict.fromkeys(hosts, (*ceph.PACKAGES, ceph.QEMU_PACKAGE)),
+            files=dict.fromkeys(hosts, (*disks, *ceph.libvirt_files(LIBVIRT, cluster))),
+        )
+
+
+def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
+    return (
+        File(openstack.CA, (Secret("tls-ca"),)),
+        File(ovn.CERTIFICATE, (Secret(ovn.SECRET),), mode=0o600),
+        *console.qemu_files(LIBVIRT),
+        *_nova(host, cluster),
+        *migration.files(host, LIBVIRT, cluster),
+        messaging.FAILOVER,
+        launcher(PROGRAM, "patches/compute_node", restarts=(COMPUTE,)),
+        File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
+        File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),
+        File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT,), restarts=(METADATA,)),
+    )
+
+
+def _nova(host: str, cluster: Cluster) -> tuple[File, ...]:
+    """nova.conf, and the site's own files for Nova. The controllers' blueprint reports the problems in own settings."""
+    assert cluster.services.compute, "the checks of the cluster file require it for compute nodes"
+    service = Service(compute.NAME, "nova", compute.CONFIG, settings(host, cluster), programs=(), messaging=True)
+    main, more, _ = openstack.configuration(service, (COMPUTE,), cluster)
+    taken = {file.path for file in (*main, *more)}
+    own, _ = own_files.files(compute.NAME, cluster.services.compute, "nova", (COMPUTE,), taken)
+    return (own_files.listing(compute.NAME, (*more, *own), (COMPUTE,)), *main, *more, *own)
+
+
+def settings(host: str, cluster: Cluster) -> Settings:
+    """The sections of nova.conf."""
+    shared = compute.settings(cluster)
+    return {
+        "DEFAULT": {
+            **shared["DEFAULT"],
+            "compute_driver": Default("libvirt.LibvirtDriver"),
+            "my_ip": str(cluster.internal_address(host)),
+            "resume_guests_state_on_host_boot": Default("true"),
+        },
+        # The same account, without the secret of the metadata agents.
+        "neutron": shared["placement"],
+        "libvirt": migration.settings(host, cluster)
+        | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
+        "vnc": console.settings(host, cluster),
+        **{section: shared[section] for section in SHARED},
+    }
+
+
+def metadata_settings(cluster: Cluster) -> Settings:
+    """The configuration of the metadata agent."""
+    assert cluster.services.network, "the checks of the cluster file require it for compute nodes"
+    databases = network.settings(cluster.services.network, cluster)["ovn"]
+    return {
+        "DEFAULT": {
+            **openstack.LOGGING,
+            "state_path": "/var/lib/neutron",
+            "nova_metadata_protocol": "https",
+            "nova_metadata_host": str(cluster.front.ip),
+            "auth_ca_cert": openstack.CA,
+            "metadata_proxy_shared_secret": (Secret("compute-metadata"),),
+        },
+        "ovs": {"ovsdb_connection": "unix:/run/openvswitch/db.sock"},
+        "ovn": {name: value for name, value in databases.items() if not name.startswith("ovn_nb_")},
+        "oslo_concurrency": {"lock_path": "/run/neutron"},
+    }
+
+
+COMPUTE_UNIT = f"""\
+[Unit]
+Description=OpenStack compute (nova-compute)
+Wants=network-online.target {LIBVIRT}
+After=network-online.target {LIBVIRT} {SWITCH}
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+User=nova
+Group=nova
+SupplementaryGroups=libvirt
+WorkingDirectory=/var/lib/nova
+RuntimeDirectory=nova
+RuntimeDirectoryPreserve=yes
+# The prefix of its reply queues.
+Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=nova-compute
+Environment=PYTHONPATH={node_programs.FOLDER}
+# Nova's default is KVM.
+ExecStart=/bin/sh -c '[ -e /dev/kvm ] || export OS_LIBVIRT__VIRT_TYPE=qemu; \\
+    exec {PROGRAM} --config-file {compute.CONFIG}'
+Restart=always
+RestartSec=5
+KillMode=mixed
+# A server whose creation is cut short would stay unfinished.
+TimeoutStopSec=65
+LimitNOFILE=65535
+
+[Install]
+WantedBy=multi-user.target
+"""
+
+METADATA_UNIT = f"""\
+[Unit]
+Description=OpenStack network (neutron-ovn-metadata-agent)
+Wants=network-online.target
+After=network-online.target {CONTROLLER}
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+# It runs as root, because it makes network namespaces and interfaces.
+WorkingDirectory=/var/lib/neutron
+RuntimeDirectory=neutron
+RuntimeDirectoryPreserve=yes
+ExecStart=/usr/bin/neutron-ovn-metadata-agent --config-file {METADATA_CONFIG}
+Restart=always
+RestartSec=5
+# Its proxies continue while it restarts.
+KillMode=process
+
+[Install]
+WantedBy=multi-user.target
+"""

@@ -1,0 +1,129 @@
+"""Moves of servers between compute nodes.
+
+    live migration          libvirt ── libvirt, and QEMU ── QEMU for memory and local disks; both with TLS
+    cold migration, resize  Nova copies local disks with scp
+
+libvirt gives full control of a host to every client that it accepts. So it accepts only the certificates of the compute
+nodes in the cluster file, and none of the other services that have one from the internal CA.
+
+Nova has an SSH server of its own, which runs as the user `nova`. So the site's SSH server, its rules and its host keys
+don't matter, and Nova's key opens no other account.
+"""
+
+import uuid
+
+from quorate.cluster.model import Cluster
+from quorate.services.blocks.own_settings import Default
+from quorate.services.parts import File, Secret, Unit
+
+PACKAGES = ("openssh-server",)  # with the client
+TLS_PORT, SSH_PORT = 16514, 8022
+TLS_SOCKET, SSH = "libvirtd-tls.socket", "quorate-migration.service"
+UNITS = (Unit(TLS_SOCKET, enabled=True), Unit(SSH, enabled=True))
+FOLDER = "/etc/quorate/migration"
+QEMU_FOLDER = "/etc/pki/qemu"
+"""libvirt's default, which its AppArmor profile permits. The names of the files are QEMU's."""
+HEAD = "# Written by Quorate from the cluster file."
+
+
+def settings(host: str, cluster: Cluster) -> dict[str, str]:
+    """The options of Nova's `[libvirt]`. Names of hosts needn't resolve."""
+    address = str(cluster.internal_address(host))
+    return {
+        "live_migration_scheme": Default("tls"),
+        "live_migration_with_native_tls": Default("true"),
+        "live_migration_inbound_addr": Default(address),
+        # Slows a server down that changes its memory faster than the network can copy it.
+        "live_migration_permit_auto_converge": Default("true"),
+    }
+
+
+def files(host: str, libvirt: str, cluster: Cluster) -> tuple[File, ...]:
+    """The files of a compute node. `libvirt` is the unit."""
+    return (*_tls(host, libvirt, cluster), *_ssh(host, cluster))
+
+
+def _tls(host: str, libvirt: str, cluster: Cluster) -> tuple[File, ...]:
+    ca, pair, restarts = (Secret("internal-ca"),), (Secret(f"internal-hypervisor-{host}"),), (libvirt,)
+    allowed = "".join(f'    "O=Quorate,CN=hypervisor-{name}",\n' for name in cluster.compute_nodes)
+    daemon = f"""\
+{HEAD} The other settings are libvirt's defaults.
+# The default comes from the firmware. No server can move between two hosts that have the same.
+host_uuid = "{uuid.uuid5(uuid.NAMESPACE_DNS, f"libvirt.{host}.{cluster.name}")}"
+tls_allowed_dn_list = [
+{allowed}]
+"""
+    socket = f"[Socket]\nListenStream=\nListenStream={cluster.internal_address(host)}:{TLS_PORT}\nFreeBind=yes\n"
+    sides = ("server", "client")
+    return (
+        File("/etc/libvirt/libvirtd.conf", (daemon,), restarts=restarts),
+        File(f"/etc/systemd/system/{TLS_SOCKET}.d/quorate.conf", (socket,), restarts=(TLS_SOCKET,)),
+        File("/etc/pki/CA/cacert.pem", ca, restarts=restarts),
+        # Nova's own process connects only to the local libvirt, which is the client of the other host.
+        *(File(f"/etc/pki/libvirt/{side}cert.pem", pair, 0o600, restarts) for side in sides),
+        *(File(f"/etc/pki/libvirt/private/{side}key.pem", pair, 0o600, restarts) for side in sides),
+        File(f"{QEMU_FOLDER}/ca-cert.pem", ca),
+        *(
+            File(f"{QEMU_FOLDER}/{side}-{part}.pem", pair, 0o640, group="libvirt-qemu")
+            for side in sides
+            for part in ("cert", "key")
+        ),
+    )
+
+
+def _ssh(host: str, cluster: Cluster) -> tuple[File, ...]:
+    addresses = [str(cluster.internal_address(name)) for name in cluster.compute_nodes]
+    server = f"""\
+{HEAD}
+ListenAddress {cluster.internal_address(host)}:{SSH_PORT}
+HostKey {FOLDER}/host_key
+AuthorizedKeysFile {FOLDER}/authorized_keys
+AuthenticationMethods publickey
+AllowUsers nova
+UsePAM no
+PidFile none
+Subsystem sftp internal-sftp
+"""
+    client = f"""\
+{HEAD}
+Match localuser nova host {",".join(addresses)}
+    Port {SSH_PORT}
+    IdentityFile {FOLDER}/client_key
+    IdentitiesOnly yes
+    HostKeyAlias migration
+    GlobalKnownHostsFile {FOLDER}/known_hosts
+    StrictHostKeyChecking yes
+"""
+    permitted = (f'restrict,from="{",".join(addresses)}" ', Secret("internal-ssh-client.pub"), "\n")
+    return (
+        File(f"{FOLDER}/sshd_config", (server,), restarts=(SSH,)),
+        File(f"{FOLDER}/host_key", (Secret("internal-ssh-host"),), 0o640, (SSH,), group="nova"),
+        File(f"{FOLDER}/client_key", (Secret("internal-ssh-client"),), 0o640, group="nova"),
+        File(f"{FOLDER}/authorized_keys", permitted),
+        File(f"{FOLDER}/known_hosts", ("migration ", Secret("internal-ssh-host.pub"), "\n")),
+        File("/etc/ssh/ssh_config.d/quorate-migration.conf", (client,)),
+        File(f"/etc/systemd/system/{SSH}", (SSH_UNIT,), restarts=(SSH,)),
+    )
+
+
+SSH_UNIT = f"""\
+[Unit]
+Description=SSH server for the disks of servers that Nova moves to this host
+Wants=network-online.target
+After=network-online.target
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+User=nova
+Group=nova
+ExecStart=/usr/sbin/sshd -D -e -f {FOLDER}/sshd_config
+Restart=always
+RestartSec=5
+# A copy continues while it restarts.
+KillMode=process
+NoNewPrivileges=yes
+
+[Install]
+WantedBy=multi-user.target
+"""

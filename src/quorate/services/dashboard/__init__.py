@@ -1,0 +1,161 @@
+"""Dashboard: Horizon on every node. Its sessions are in the database, so every node can read them.
+
+The loss of a node therefore ends no session, as it would with sessions in memcached. A logout deletes the session, so a
+copy of its cookie is worthless afterwards. With sessions in signed cookies it would stay valid until it expires.
+
+The key that signs sessions is a secret of the cluster. With this key and write access to the sessions one can act as
+any user, and run any code in Horizon, because sessions are serialised with `pickle`. It is also the password of the SQL
+account: only Horizon has it, and the state folders of older clusters have no other secret for Horizon.
+"""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from quorate.cluster.findings import Path, Problem, quoted
+from quorate.cluster.model import Api, Cluster
+from quorate.services import openstack
+from quorate.services.blocks.own_settings import SECRET, refusal, secret_in_file
+from quorate.services.declaration import Declaration
+from quorate.services.front import INTERNAL_CA
+from quorate.services.openstack import CA, Program, Service, Text
+from quorate.services.parts import File, Part, Schema, Secret, Verifying, join
+
+NAME = "dashboard"
+PORT = 8080
+FRONT_PORT = 443
+SETTINGS = "/etc/openstack-dashboard/local_settings.py"
+STATIC = "/var/lib/openstack-dashboard/static"
+"""The package's installation creates these files."""
+MANAGE = "/usr/share/openstack-dashboard/manage.py"
+REVISIONS = "/usr/lib/python3/dist-packages/django/contrib/sessions/migrations"
+KEY = "dashboard-key"
+
+
+FIXED = {
+    "DEBUG": "Error pages would show passwords to users.",
+    "WEBROOT|STATIC_(ROOT|URL)|ROOT_URLCONF": "HAProxy and uWSGI expect the dashboard at `/`.",
+    "SESSION_ENGINE|DATABASES|SECRET_KEY": "All nodes must read the same sessions.",
+}
+"""Settings that a site can't change, as patterns, with the reason."""
+TUNABLE = ("ALLOWED_HOSTS", "FILE_UPLOAD_TEMP_DIR", "LOGGING")
+"""What Quorate sets, and a site may change."""
+
+
+@dataclass(frozen=True)
+class PythonSecret(Secret):
+    """A secret of the site as a text in Python."""
+
+    def spell(self, value: bytes) -> bytes:
+        """The value as written into the file."""
+        return repr(value.decode()).encode()
+
+
+def blueprint(dashboard: Api, cluster: Cluster) -> Part:
+    """Horizon on the nodes of `on`."""
+    program = Program(
+        "api",
+        "horizon.service",
+        "openstack-dashboard",
+        wsgi="/usr/share/openstack-dashboard/wsgi.py",
+        port=PORT,
+        # Redirects to the login page, without a request to another service.
+        health="/home/",
+        alive=(200, 302),
+        healthy=(200, 302),
+        uwsgi=(
+            f"static-map = /static={STATIC}",
+            f"static-safe = {STATIC}",
+            # Deletes expired sessions, every night.
+            f"cron2 = hour=3,minute=33,unique=1 {MANAGE} clearsessions",
+        ),
+        front_port=FRONT_PORT,
+        patience=6 * 3600,  # images are uploaded through it
+    )
+    text = settings(cluster)
+    own, problems = _own(dashboard.settings, "".join(piece for piece in text if isinstance(piece, str)))
+    service = Service(
+        name=NAME,
+        project="horizon",
+        config=SETTINGS,
+        settings={},
+        programs=(program,),
+        files=(File(SETTINGS, (*text, *own), 0o640, (program.unit,), group="horizon"),),
+        packages=("python3-mysqldb",),
+        databases=(),
+        schemas=(Schema("horizon", KEY, dashboard.on, (MANAGE, "migrate", "sessions"), "horizon", (REVISIONS,)),),
+    )
+    return join([openstack.blueprint(service, dashboard.on, cluster), Part(problems=problems)])
+
+
+def _own(written: Mapping[str, Any], text: str) -> tuple[Text, tuple[Problem, ...]]:
+    """The site's own settings as lines for the end of the file, and those that are refused. `text` has Quorate's."""
+    lines: list[str | Secret] = []
+    problems: list[Problem] = []
+    ours = dict.fromkeys(re.findall(r"^([A-Z]\w*) = ", text, re.MULTILINE), "Quorate sets it to fit the cluster.")
+    for name, value in written.items():
+        path: Path = ("services", NAME, "settings", name)
+        because = next((why for pattern, why in (FIXED | ours).items() if re.fullmatch(pattern, name)), "")
+        if not re.fullmatch("[A-Z][A-Z0-9_]*", name):
+            what = f"{quoted(name)} can't be a setting of Horizon"
+            problems.append(Problem("bad-setting", path, what, todo="Their names are in capitals.", at_key=True))
+        elif because and name not in TUNABLE:
+            problems.append(refusal(path, because))
+        elif found := list(secret_in_file(path, value)):
+            problems += found
+        elif isinstance(value, dict) and value.keys() == {"secret"}:
+            lines += [f"{name} = ", PythonSecret(SECRET + value["secret"]), "\n"]
+        else:
+            lines.append(f"{name} = {value!r}\n")
+    return tuple(lines), tuple(problems)
+
+
+def settings(cluster: Cluster) -> Text:
+    """Horizon's settings, a Python file. The others are Debian's, in `local_settings.d`."""
+    declared, database = cluster.services.declared(), cluster.services.database
+    assert database, "the checks of the cluster file require a database for every API"
+    home = '\nHORIZON_CONFIG["user_home"] = "/project/images/"  # the overview is of Compute, which there is none of'
+    return (
+        f"""\
+# Written by Quorate from the cluster file.
+from openstack_dashboard.settings import HORIZON_CONFIG
+{home if "compute" not in declared and "image" in declared else ""}
+SECRET_KEY = \"""",
+        Secret(KEY),
+        f"""\"
+SESSION_ENGINE = "django.contrib.sessions.backends.db"
+DATABASES = {{
+    "default": {{
+        "ENGINE": "django.db.backends.mysql",
+        "HOST": "{database.vip.ip}",
+        "PORT": {database.port},
+        "NAME": "horizon",
+        "USER": "horizon",
+        "PASSWORD": SECRET_KEY,
+        "OPTIONS": {{"connect_timeout": 3, "read_timeout": 10, "write_timeout": 10""",
+        Verifying(f', "ssl": {{"ca": "{INTERNAL_CA}"}}'),
+        f"""}},
+    }}
+}}
+SESSION_COOKIE_SECURE = True
+CSRF_COOKIE_SECURE = True
+SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
+# Only the front reaches it, under whatever name clients have for that.
+ALLOWED_HOSTS = ["*"]
+# For images. /tmp is in memory.
+FILE_UPLOAD_TEMP_DIR = "/var/tmp"
+OPENSTACK_KEYSTONE_URL = "{openstack.public_url(5000, cluster)}/v3"
+OPENSTACK_SSL_CACERT = "{CA}"
+OPENSTACK_API_VERSIONS = {{"identity": 3}}
+LOGGING = {{
+    "version": 1,
+    "disable_existing_loggers": False,
+    "handlers": {{"journal": {{"class": "logging.StreamHandler", "level": "INFO"}}}},
+    "root": {{"handlers": ["journal"], "level": "INFO"}},
+}}
+""",
+    )
+
+
+DECLARATION = Declaration(blueprint, probe="dashboard:Dashboard")

@@ -1,0 +1,354 @@
+"""The front: one address for all API services, and HAProxy on every node.
+
+HAProxy terminates TLS and forwards requests to healthy servers. Requests contain passwords and tokens, so HAProxy's own
+connections to the servers have TLS, too, with verified certificates. `quorate.services.front.plain_servers` has the
+exception for servers of an earlier release that are still to be restarted.
+
+Every HAProxy listens on the address, even on nodes without it (`transparent`). So a takeover moves the address and
+starts no program. If HAProxy rejects a configuration, this shows on all nodes at once, not in the next takeover.
+
+The effect of a failed server on clients:
+
+    connection refused   none: the request goes to another server. That is safe, because nothing was sent yet.
+    planned stop         none: it gets no new requests, and the running ones end first (`node/agents/drain.sh`)
+    host is down         a delay of `timeout connect` at most, then the request goes to another server
+    server hangs         new requests go to another server after `timeout connect`. Those that it has begun hang until
+                         two checks have timed out, and fail after 13 s at most (`node/units/end_requests.lua`). HAProxy
+                         doesn't repeat them, because it can't know whether they were executed. The client decides.
+    all threads are busy a delay of `timeout queue` at most. That is usual while services wait for the database.
+    active server moves  a delay until it is active on another node (`node/units/hold_requests.lua`). For planned work,
+                         running requests end first (`node/agents/drain.sh`). After a failure, those fail that arrive
+                         before HAProxy has noticed it.
+
+For planned work on the node with the address, its connections end before it moves (`node/agents/drain_address.py`).
+
+On slow nodes (`slow_nodes`) checks are less frequent and wait longer. They would keep an idle node busy, and cut off
+the requests of a busy one.
+
+The algorithm is `leastconn`. Requests take from milliseconds (a token) to minutes (an image). A hanging server collects
+connections, so it gets fewer new ones even before its checks fail. There is no stickiness, because every server can
+answer every request.
+
+plain_servers  API servers that HAProxy still reaches without TLS
+"""
+
+from collections.abc import Mapping
+from ipaddress import IPv4Interface
+
+from quorate import node
+from quorate.cluster.model import Cluster, Use
+from quorate.services.blocks.agents import UNIT_SECTION, python_agent, restart_once
+from quorate.services.blocks.before_stop import before_stop
+from quorate.services.blocks.floating_address import floating_address
+from quorate.services.blocks.links import avoid_dead_link, network_of
+from quorate.services.blocks.slow_nodes import interval, request_limit, stretched, timeout
+from quorate.services.parts import (
+    Backend,
+    Clone,
+    Colocation,
+    Constraint,
+    File,
+    Listener,
+    Operation,
+    Order,
+    Part,
+    Primitive,
+    Reach,
+    Secret,
+    Unit,
+    join,
+)
+
+NAME = "front"
+ADDRESS = f"{NAME}-address"
+BALANCER = f"{NAME}-balancer"
+BALANCERS = f"{BALANCER}-clone"
+UNIT = "haproxy.service"
+
+CONFIGURATION = "/etc/quorate/haproxy.cfg"
+"""Not Debian's path: that is a conffile, and a package upgrade would ask what to do with our changes."""
+VALIDATOR = ("haproxy", "-c", "-f", CONFIGURATION)
+CERTIFICATE = "/etc/quorate/tls/front.pem"
+INTERNAL_CA = "/etc/quorate/tls/internal-ca.pem"
+"""The CA of MariaDB and the API servers."""
+HOLD = "/usr/lib/quorate/hold_requests.lua"
+END = "/usr/lib/quorate/end_requests.lua"
+SOCKET = "/run/haproxy/quorate.sock"
+"""For commands of root to the running HAProxy."""
+STATISTICS_PORT = 8404
+HEALTH = "/healthz"
+
+START_TIMEOUT, STOP_TIMEOUT = 30, 30
+"""Seconds. HAProxy takes well under one for each."""
+
+
+def blueprint(
+    cluster: Cluster, backends: tuple[Backend, ...], balancing: Mapping[str, tuple[str, ...]] | None = None
+) -> Part:
+    """HAProxy on all nodes with these backends and sections (`Part.balancing`), and the address of the backends."""
+    hosts, balancing = tuple(cluster.nodes), balancing or {}
+    return join(
+        [
+            _balancers(cluster),
+            *([balanced_address(ADDRESS, cluster.front, cluster, drains=True), _drain(cluster)] if backends else []),
+            Part(
+                packages=dict.fromkeys(hosts, ("haproxy",)),
+                files={host: _files(host, cluster, backends, balancing.get(host, ())) for host in hosts},
+                units=dict.fromkeys(hosts, (Unit(UNIT, enabled=False, restarts_itself=True),)),
+                listeners={host: _listeners(host, cluster, backends) for host in hosts},
+            ),
+        ]
+    )
+
+
+def _drain(cluster: Cluster) -> Part:
+    """Lets requests end before planned work moves the address."""
+    nodes = ",".join(str(link.address.ip) for each in cluster.nodes.values() for link in each.links.values())
+    files = before_stop(ADDRESS, "drain_address", SOCKET, str(cluster.front.ip), nodes)
+    return Part(files=dict.fromkeys(cluster.nodes, files))
+
+
+def balanced_address(resource: str, address: IPv4Interface, cluster: Cluster, *, drains: bool = False) -> Part:
+    """An address on which every HAProxy listens."""
+    return join(
+        [
+            floating_address(resource, address, cluster.nodes, cluster, drains=drains),
+            Part(
+                constraints=(
+                    Colocation(f"{resource}-with-balancer", resource, BALANCERS),
+                    # Advisory, for the start and stop of a node. With a mandatory order a restart of the balancer would
+                    # also restart the address.
+                    Order(f"{resource}-after-balancer", first=BALANCERS, then=resource, kind="Optional"),
+                    *_avoid_dead_links(resource, address, cluster),
+                )
+            ),
+        ]
+    )
+
+
+def _avoid_dead_links(resource: str, address: IPv4Interface, cluster: Cluster) -> tuple[Constraint, ...]:
+    """Covers the clients' network, and the one between balancers and servers."""
+    networks = {each.name: each for each in (network_of(address, cluster), cluster.networks_for(Use.SSH)[0])}
+    return tuple(rule for each in networks.values() for rule in avoid_dead_link(resource, each, cluster))
+
+
+def _balancers(cluster: Cluster) -> Part:
+    balancer = Primitive(
+        BALANCER,
+        "ocf:quorate:openstack-api",
+        # `answer_timeout` is short, because this answer depends on no other service.
+        parameters={"unit": UNIT, "url": f"http://127.0.0.1:{STATISTICS_PORT}{HEALTH}", "answer_timeout": "5"},
+        operations=(
+            Operation("start", timeout=START_TIMEOUT),
+            Operation("stop", timeout=timeout(STOP_TIMEOUT, cluster)),
+            Operation("monitor", timeout=stretched(15, cluster), interval=interval(5, cluster)),
+        ),
+    )
+    return Part(resources=(Clone(BALANCERS, balancer, meta={"interleave": "true"}),))
+
+
+def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections: tuple[str, ...]) -> tuple[File, ...]:
+    for_http = (
+        File(CERTIFICATE, (Secret("tls-front"),), mode=0o600, restarts=(UNIT,)),
+        File(INTERNAL_CA, (Secret("internal-ca"),), restarts=(UNIT,)),
+        File(END, (node.source("units/end_requests.lua"),), restarts=(UNIT,)),
+    )
+    return (
+        *(for_http if backends else ()),
+        *((File(HOLD, (node.source("units/hold_requests.lua"),), restarts=(UNIT,)),) if _any_moves(backends) else ()),
+        File(CONFIGURATION, (configuration(host, cluster, backends, sections),), restarts=(UNIT,)),
+        File(f"/etc/systemd/system/{UNIT}.d/quorate.conf", (DROP_IN,)),
+        python_agent("openstack-api"),
+    )
+
+
+def _any_moves(backends: tuple[Backend, ...]) -> bool:
+    return any(backend.moves for backend in backends)
+
+
+def _listeners(host: str, cluster: Cluster, backends: tuple[Backend, ...]) -> tuple[Listener, ...]:
+    internal = str(cluster.internal_address(host))
+    ports = {each.port: Reach.CLIENTS if each.is_public else Reach.CLOUD for each in backends}
+    return (
+        *(Listener(port, str(cluster.front.ip), "haproxy", reach, user="haproxy") for port, reach in ports.items()),
+        Listener(STATISTICS_PORT, internal, "haproxy", Reach.NETWORK, user="haproxy"),
+        Listener(STATISTICS_PORT, "127.0.0.1", "haproxy", Reach.HOST, user="haproxy"),
+    )
+
+
+def configuration(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections: tuple[str, ...] = ()) -> str:
+    """The configuration for HAProxy 2.6 to 3.x (configuration.txt of 3.0). One frontend and backend per service.
+
+    `sections` come last. Each may have `SECTION_CONNECTIONS`.
+    """
+    services = "".join(_backend(backend, cluster) for backend in backends)
+    services += "".join((OTHER_PROTOCOLS, *sections)) if sections else ""
+    most = CONNECTIONS * len(backends) + SECTION_CONNECTIONS * len(sections) + RESERVED_CONNECTIONS
+    scripts = f"    setenv QUORATE_CONNECT {_connect_timeout(cluster)}\n    lua-load {END}\n" if backends else ""
+    scripts += f"    lua-load-per-thread {HOLD}\n" if _any_moves(backends) else ""
+    return f"{_general(most)}{scripts}{_defaults(cluster)}{_statistics(host, cluster)}{services}"
+
+
+CONNECTIONS = 1000
+"""The most client connections per service. Each takes about 60 kB, so a service takes up to 60 MB."""
+SECTION_CONNECTIONS = 2000
+OTHER_PROTOCOLS = "\n# Other protocols than HTTP.\n"
+"""The line before the additional sections."""
+RESERVED_CONNECTIONS = 100
+"""Connections reserved for monitors and statistics, so that slow clients can't block them."""
+
+
+def _general(most: int) -> str:
+    return f"""\
+global
+    log /dev/log local0 info
+    chroot /var/lib/haproxy
+    user haproxy
+    group haproxy
+    stats socket {SOCKET} mode 600 level admin
+    maxconn {most}
+    tune.ssl.cachesize 2000
+    # After a reload the old process carries what it has begun to its end; as long as Image lets a transfer take.
+    hard-stop-after 6h
+    # Checks of different servers don't fall on the same moment.
+    spread-checks 5
+    ssl-default-bind-options ssl-min-ver TLSv1.2 no-tls-tickets
+    ssl-default-server-options ssl-min-ver TLSv1.2
+    # With forward secrecy and authenticated encryption only. (TLS 1.3's ciphers are all of that kind.)
+    ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20
+    ssl-default-server-ciphers ECDHE+AESGCM:ECDHE+CHACHA20
+"""
+
+
+def _connect_timeout(cluster: Cluster) -> int:
+    return stretched(2, cluster, 5)
+
+
+def _defaults(cluster: Cluster) -> str:
+    limit, often = request_limit(cluster), _connect_timeout(cluster)
+    return f"""
+defaults
+    mode http
+    log global
+    # A line for each request, with its status and its server. uWSGI writes none.
+    option httplog
+    option dontlognull
+    option log-health-checks
+
+    # Includes the beginning of TLS, for which a busy server needs a moment. A lost packet is repeated after 1 s.
+    timeout connect {often}s
+    timeout client {limit}s
+    timeout server {limit}s
+    timeout http-request 10s
+    timeout http-keep-alive 10s
+    # A service's threads may all be waiting for the database.
+    timeout queue {limit // 2}s
+    timeout check {stretched(2, cluster, 10)}s
+
+    balance leastconn
+    # Connections to the servers aren't kept: one that waits for its next request would hold up one of a service's few
+    # workers, and a request over one that the server has just lost could be neither answered nor repeated.
+    option http-server-close
+    # Only what didn't even reach a server is tried again, and on another one each time.
+    retries 3
+    retry-on conn-failure
+    option redispatch 1
+
+    # A server is left when two checks in a row have failed; a connection that failed brings the next check forward.
+    # A check costs a server as much as a request, and every node checks every server. So there are few while nothing
+    # fails.
+    default-server check inter {check_interval(cluster)}s fastinter 500ms downinter {often}s fall 2 rise 2 \
+observe layer4 error-limit 1 on-error fastinter
+"""
+
+
+def _statistics(host: str, cluster: Cluster) -> str:
+    # Without `stats admin` the page is read-only. It has no password, so only users of this host get it.
+    return f"""
+frontend statistics
+    option dontlog-normal
+    bind 127.0.0.1:{STATISTICS_PORT}
+    bind {cluster.internal_address(host)}:{STATISTICS_PORT}
+    http-request return status 200 content-type text/plain string "ok\\n" if {{ path {HEALTH} }}
+    http-request use-service prometheus-exporter if {{ path /metrics }}
+    http-request deny unless {{ dst 127.0.0.1 }}
+    stats enable
+    stats uri /
+    stats refresh 10s
+    stats hide-version
+"""
+
+
+API_FRONTEND = """\
+    # Set before the address moves.
+    http-after-response set-header Connection close if { var(proc.leaving) -m bool }
+"""
+CONSOLE_FRONTEND = """\
+    # Its URLs contain tokens.
+    http-request set-log-level silent
+"""
+CONSOLE_BACKEND = """\
+    timeout tunnel 1h
+    # The server starts a process for each connection.
+    timeout connect 5s
+    # HAProxy requires these two as in the backend whose checks it follows.
+    option httpchk
+    http-check disable-on-404
+"""
+
+
+def check_interval(cluster: Cluster, *, moves: bool = False) -> int:
+    """Seconds between two checks of a healthy server. With `moves`, it is active on one node at a time."""
+    return stretched(2, cluster, 5) if moves else stretched(4, cluster, 20)
+
+
+def _backend(backend: Backend, cluster: Cluster) -> str:
+    limit = f" maxconn {backend.max_requests}" if backend.max_requests else ""
+    tls = f" ssl verify required ca-file {INTERNAL_CA} verifyhost {backend.certificate}"
+    interval = f" inter {check_interval(cluster, moves=True)}s" if backend.moves else ""
+    hold = f"    http-request lua.hold {request_limit(cluster) * 3 // 4} if {{ nbsrv eq 0 }}\n" if backend.moves else ""
+    track = f" no-check observe none track {backend.console_of}/{{}}" if backend.console_of else ""
+    servers = "".join(
+        f"    server {host} {address}{track.format(host)}{interval}{limit}{tls}\n"
+        for host, address in backend.servers.items()
+    )
+    return f"""
+frontend {backend.name}
+    maxconn {CONNECTIONS}
+    bind {cluster.front.ip}:{backend.port} ssl crt {CERTIFICATE} alpn h2,http/1.1 transparent
+    # What a service is told about its client comes from here, and not from the client.
+    http-request del-header Forwarded
+    http-request del-header X-Forwarded-For
+    http-request del-header X-Forwarded-Host
+    http-request del-header X-Forwarded-Prefix
+    http-request set-header X-Forwarded-Proto https
+    option forwardfor
+{CONSOLE_FRONTEND if backend.console_of else API_FRONTEND}    default_backend {backend.name}
+
+backend {backend.name}
+{hold}{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
+
+
+def _check(backend: Backend, cluster: Cluster) -> str:
+    statuses = ",".join(map(str, backend.healthy))
+    return f"""\
+    http-check disable-on-404
+    # Asked as by a client: some services answer 400 to a host that they don't know.
+    option httpchk
+    http-check send meth GET uri {backend.check} ver HTTP/1.1 hdr Host {cluster.front.ip}:{backend.port} \
+hdr X-Forwarded-Proto https
+    http-check expect status {statuses}
+"""
+
+
+DROP_IN = f"""\
+{UNIT_SECTION}
+[Service]
+EnvironmentFile=
+Environment=CONFIG={CONFIGURATION}
+TimeoutStartSec={START_TIMEOUT - 10}
+# A balancer that is stopped (SIGSTOP) ends by a kill, before the cluster's own patience does.
+TimeoutStopSec=5
+SendSIGKILL=yes
+# If the worker is killed, the main process ends with an exit status.
+{restart_once("on-failure")}"""

@@ -1,0 +1,134 @@
+"""Network: Neutron's server on every node, with OVN. `hypervisor` has the programs of compute nodes.
+
+It has two programs: the API, and one that runs periodic checks and keeps OVN's databases equal to Neutron's. OVN needs
+no agents that connect to Neutron, so there is no RPC server.
+
+ovn            OVN's databases for Neutron
+chassis        Open vSwitch and OVN's controller, for compute nodes and gateways
+after_restore  makes OVN and Nova agree with Neutron
+"""
+
+from collections.abc import Collection
+
+from quorate.cluster.model import Cluster, NetworkService, ProviderNetwork
+from quorate.services import openstack
+from quorate.services.blocks.node_programs import launcher
+from quorate.services.blocks.own_settings import Default
+from quorate.services.declaration import Declaration
+from quorate.services.network import after_restore, chassis, ovn
+from quorate.services.openstack import Program, Service, Settings
+from quorate.services.parts import Endpoint, Part, join
+
+NAME = "network"
+PORT = 9696
+CONFIG = "/etc/neutron/neutron.conf"
+ENTRY = "/usr/lib/quorate/network_api.py"
+WORKERS = "/usr/lib/quorate/network_workers.py"
+USUAL_MTU = 1500
+PACKAGES = "/usr/lib/python3/dist-packages/neutron"
+
+
+def blueprint(network: NetworkService, cluster: Cluster) -> Part:
+    """Neutron's programs on the nodes of `on`, and OVN's databases."""
+    migrate = ("neutron-db-manage", "--config-file", CONFIG, "upgrade", "heads")
+    revisions = f"{PACKAGES}/db/migration/alembic_migrations/versions"
+    api = Program(
+        "api",
+        "neutron-api.service",
+        "neutron-api",
+        ENTRY,
+        port=PORT,
+        threads=1,
+        processes=network.processes_at(cluster.size),
+        # OVN's driver finds the processes that belong together by the time of their start.
+        uwsgi=("start-time = %t",),
+        # By default it also reads Debian's ml2_conf.ini, which would override the settings of the plugin.
+        environment=(f"OS_NEUTRON_CONFIG_FILES={CONFIG}",),
+    )
+    workers = Program(
+        "periodic",
+        "neutron-periodic-workers.service",
+        "neutron-periodic-workers",
+        command=(WORKERS, "--config-file", CONFIG),
+    )
+    service = Service(
+        name=NAME,
+        project="neutron",
+        config=CONFIG,
+        settings=settings(network, cluster),
+        programs=(api, workers),
+        packages=("neutron-common",),
+        files=(
+            launcher(ENTRY, "patches/network_api", restarts=(api.unit,)),
+            launcher(WORKERS, "patches/network_workers", restarts=(workers.unit, api.unit)),
+        ),
+        messaging=True,
+        schemas=(openstack.schema(NAME, "neutron", network.on, migrate, "neutron", revisions),),
+        endpoints=(Endpoint("network", "neutron", "Network", openstack.public_url(PORT, cluster)),),
+        accounts=(openstack.account(NAME, "neutron", is_admin=True),),
+    )
+    gateways = chassis.on_controllers(cluster)
+    return join([ovn.blueprint(network, cluster), gateways, openstack.blueprint(service, network.on, cluster)])
+
+
+def settings(network: NetworkService, cluster: Cluster) -> Settings:
+    """The sections of neutron.conf, including those of the plugin."""
+    north, south = (ovn.connection(database, network, cluster) for database in ovn.DATABASES)
+    provider = network.provider_networks.values()
+    # No network gets more than `global_physnet_mtu`. With a larger one, the others need limits of their own.
+    largest = max((each.mtu or USUAL_MTU for each in provider), default=USUAL_MTU)
+    has_jumbo = largest > USUAL_MTU
+    mtus = ",".join(f"{each.name}:{each.mtu or USUAL_MTU}" for each in provider if each.mtu or has_jumbo)
+    tls = {"private_key": ovn.CERTIFICATE, "certificate": ovn.CERTIFICATE, "ca_cert": ovn.CA}
+    return {
+        "DEFAULT": {
+            **openstack.LOGGING,
+            "state_path": "/var/lib/neutron",
+            "core_plugin": "ml2",
+            "service_plugins": Default("ovn-router"),
+            # Neutron logs an error every few seconds if more processes have registered for OVN's events.
+            "api_workers": str(network.processes_at(cluster.size)),
+            **({"global_physnet_mtu": Default(str(largest))} if has_jumbo else {}),
+        },
+        "ml2": {
+            "type_drivers": Default("local,flat,vlan,geneve"),
+            "tenant_network_types": Default("geneve"),
+            "mechanism_drivers": Default("ovn"),
+            "extension_drivers": Default("port_security"),
+            **({"physical_network_mtus": Default(mtus)} if mtus else {}),
+            **({"path_mtu": Default(str(USUAL_MTU))} if has_jumbo else {}),  # of the tunnels
+        },
+        **(_physical(provider) if provider else {}),
+        # OVN's own headers need 38 bytes.
+        "ml2_type_geneve": {"vni_ranges": Default("1:65536"), "max_header_size": "38"},
+        "ovn": {
+            "ovn_nb_connection": north,
+            "ovn_sb_connection": south,
+            **{f"ovn_{side}_{name}": path for side in ("nb", "sb") for name, path in tls.items()},
+            "ovn_metadata_enabled": "true",
+            # Milliseconds, and seconds. After the loss of a server, clients would use it for another two minutes, and
+            # wait up to three until they try the next one.
+            "ovsdb_probe_interval": Default("5000"),
+            "ovsdb_retry_max_interval": "5",
+        },
+        "database": openstack.sql(NAME, "neutron", cluster),
+        "keystone_authtoken": openstack.authtoken(NAME, "neutron", cluster),
+        "nova": openstack.service_user(NAME, "neutron", cluster),
+        "placement": openstack.service_user(NAME, "neutron", cluster),
+        "oslo_middleware": openstack.BEHIND_FRONT,
+        "oslo_concurrency": {"lock_path": "/run/neutron"},
+        "oslo_messaging_notifications": {"driver": "noop"},
+    }
+
+
+def _physical(networks: Collection[ProviderNetwork]) -> Settings:
+    """Permits untagged networks and VLANs on provider networks."""
+    ranges = [f"{each.name}:{first}:{last}" for each in networks for first, last in each.vlans]
+    all_vlans = [each.name for each in networks if not each.vlans]
+    return {
+        "ml2_type_flat": {"flat_networks": Default(",".join(each.name for each in networks))},
+        "ml2_type_vlan": {"network_vlan_ranges": Default(",".join([*all_vlans, *ranges]))},
+    }
+
+
+DECLARATION = Declaration(blueprint, cache_user="neutron", lab_gibibytes=lambda _: 4, after_restore=after_restore.tasks)

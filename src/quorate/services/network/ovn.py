@@ -1,0 +1,215 @@
+"""OVN's databases on three nodes, and the program that translates between them (northd).
+
+Neutron writes networks and ports to the northbound database. northd makes flows of them in the southbound one, from
+which the hypervisors read them. Each database is a Raft cluster with servers on three nodes, if possible those with
+Neutron. A write is acknowledged once two servers have it on disk. Clients know all servers, so no address moves. Of the
+three northds the one with the lock works.
+
+The servers elect a leader and need no cluster manager. So systemd runs them, and starts each again when it ends.
+Debian's `ovn-central.service` starts the others. `quorate.node.units.ovn_database` makes their files.
+
+Servers and clients keep OVSDB's inactivity probe of 5 s. A server frees the lock of a dead northd after two such
+periods, so with the 60 s of other deployers no port would come up for two minutes after a power cut. That is expected,
+and not measured.
+
+All connections use TLS. Servers accept only clients with a certificate from the site's CA, as anyone with access to the
+databases controls all networks. Hypervisors need one, too.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from quorate.cluster.model import Cluster, NetworkService
+from quorate.services.blocks.node_programs import launcher
+from quorate.services.parts import File, Listener, Part, Reach, Secret, Unit
+
+CENTRAL = "ovn-central.service"
+NORTHD = "ovn-northd.service"
+SERVERS = 3
+"""The most servers of a database. More would slow writes down."""
+
+CA = "/etc/quorate/tls/ca.pem"
+CERTIFICATE = "/etc/quorate/tls/ovn.pem"
+SECRET = "tls-ovn_databases"  # noqa: S105
+CREATE = "/usr/lib/quorate/ovn_database.py"
+UNSYNCHRONISED = "/var/lib/ovn/unsynchronised"
+"""Exists on one host from the start of `quorate recover network` until OVN agrees with Neutron."""
+
+
+@dataclass(frozen=True)
+class Database:
+    """One of the two databases."""
+
+    short: str
+    name: str
+    port: int
+    """For clients."""
+    raft_port: int
+    reach: Reach
+
+    @property
+    def unit(self) -> str:
+        """Its systemd unit."""
+        return f"ovn-ovsdb-server-{self.short}.service"
+
+    @property
+    def file(self) -> str:
+        """The path of its file."""
+        return f"/var/lib/ovn/ovn{self.short}_db.db"
+
+    @property
+    def control(self) -> str:
+        """The socket for `ovs-appctl`."""
+        return f"/run/ovn/ovn{self.short}_db.ctl"
+
+    @property
+    def started(self) -> str:
+        """Exists on every host whose server has started."""
+        return f"{self.file}.started"
+
+    @property
+    def begins(self) -> str:
+        """Exists only on the host whose server creates the cluster, until that is done."""
+        return f"{self.file}.begins"
+
+    @property
+    def recovers(self) -> str:
+        """Lets the server begin a new cluster with its data at its next start."""
+        return f"{self.file}.recovers"
+
+
+NORTHBOUND = Database("nb", "OVN_Northbound", 6641, 6643, Reach.CLUSTER)
+SOUTHBOUND = Database("sb", "OVN_Southbound", 6642, 6644, Reach.NETWORK)
+DATABASES = (NORTHBOUND, SOUTHBOUND)
+
+
+def hosts(network: NetworkService, cluster: Cluster) -> tuple[str, ...]:
+    """The hosts with a server of each database."""
+    return tuple(dict.fromkeys((*network.on, *cluster.nodes)))[:SERVERS]
+
+
+def chassis_of(cluster: Cluster) -> tuple[str, ...]:
+    """The controllers with a provider network. Open vSwitch and OVN's controller connect them to it."""
+    return tuple(host for host in cluster.nodes if cluster.provider_interfaces(host))
+
+
+def connection(database: Database, network: NetworkService, cluster: Cluster) -> str:
+    """The addresses of a database for its clients."""
+    return ",".join(f"ssl:{cluster.internal_address(host)}:{database.port}" for host in hosts(network, cluster))
+
+
+def blueprint(network: NetworkService, cluster: Cluster) -> Part:
+    """The databases and northd, and the certificate for their clients on controllers."""
+    on = hosts(network, cluster)
+    clients = (*network.on, *chassis_of(cluster))
+    units = (
+        Unit(CENTRAL, enabled=True),
+        *(
+            Unit(name, enabled=False, beside=CENTRAL, watched=True)
+            for name in (*(each.unit for each in DATABASES), NORTHD)
+        ),
+    )
+    return Part(
+        packages=dict.fromkeys(on, ("ovn-central",)),
+        files={
+            host: (*_certificates(host, network), *(_files(host, network, cluster) if host in on else ()))
+            for host in dict.fromkeys((*on, *clients))
+        },
+        units=dict.fromkeys(on, units),
+        listeners={host: tuple(_listeners(str(cluster.internal_address(host)))) for host in on},
+    )
+
+
+def _files(host: str, network: NetworkService, cluster: Cluster) -> Iterable[File]:
+    restarts = (CENTRAL,)
+    yield launcher(CREATE, "units/ovn_database")
+    yield File(_drop_in(CENTRAL), (_central(),), restarts=restarts)
+    for database in DATABASES:
+        yield File(_drop_in(database.unit), (_server(database, host, network, cluster),), restarts=restarts)
+    yield File(_drop_in(NORTHD), (_northd(network, cluster),), restarts=restarts)
+
+
+def _certificates(host: str, network: NetworkService) -> Iterable[File]:
+    group = "neutron" if host in network.on else "root"
+    yield File(CA, (Secret("tls-ca"),))
+    yield File(CERTIFICATE, (Secret(SECRET),), mode=0o640, group=group, restarts=(CENTRAL, "neutron-api.service"))
+
+
+def _drop_in(unit: str) -> str:
+    return f"/etc/systemd/system/{unit}.d/quorate.conf"
+
+
+def _listeners(address: str) -> Iterable[Listener]:
+    for database in DATABASES:
+        yield Listener(database.port, address, "ovsdb-server", database.reach)
+        yield Listener(database.raft_port, address, "ovsdb-server", Reach.CLUSTER)
+
+
+def _central() -> str:
+    units = " ".join((*(each.unit for each in DATABASES), NORTHD))
+    return f"""\
+[Unit]
+# While this unit is active, systemd starts these, and again whenever one ends.
+Upholds={units}
+"""
+
+
+def _server(database: Database, host: str, network: NetworkService, cluster: Cluster) -> str:
+    address = cluster.internal_address(host)
+    own = f"ssl:{address}:{database.raft_port}"
+    others = " ".join(
+        f"ssl:{cluster.internal_address(other)}:{database.raft_port}"
+        for other in hosts(network, cluster)
+        if other != host
+    )
+    run, schema = f"/run/ovn/ovn{database.short}_db", f"/usr/share/ovn/ovn-{database.short}.ovsschema"
+    return f"""\
+{UNIT}
+ExecStartPre={CREATE} create {database.file} {schema} {database.name} {own} {others}
+ExecStart=
+ExecStart=/usr/sbin/ovsdb-server --unixctl={database.control} --remote=punix:{run}.sock \\
+    --remote=pssl:{database.port}:{address} {TLS} {LOG} {database.file}
+# Waits only for a new member, until it has joined.
+ExecStartPost={CREATE} join {database.file} {database.name} {database.control}
+ExecStop=
+"""
+
+
+def _northd(network: NetworkService, cluster: Cluster) -> str:
+    north, south = (connection(each, network, cluster) for each in DATABASES)
+    return f"""\
+{UNIT}
+ExecStart=
+ExecStart=/usr/bin/ovn-northd --unixctl=/run/ovn/ovn-northd.ctl --ovnnb-db={north} --ovnsb-db={south} \\
+    {TLS} {LOG}
+ExecStop=
+"""
+
+
+TLS = f"--private-key={CERTIFICATE} --certificate={CERTIFICATE} --ca-cert={CA}"
+LOG = "-vconsole:info -vsyslog:off -vfile:off"
+
+UNIT = """\
+[Unit]
+# Servers listen on an address of the node, which must be there.
+Wants=network-online.target
+After=network-online.target
+Conflicts=shutdown.target
+Before=shutdown.target
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+EnvironmentFile=
+PIDFile=
+RuntimeDirectory=ovn
+RuntimeDirectoryPreserve=yes
+StateDirectory=ovn
+Restart=always
+RestartSec=1
+TimeoutStartSec=infinity
+NoNewPrivileges=yes
+CapabilityBoundingSet=
+ProtectSystem=strict
+PrivateTmp=yes"""
+"""The beginning of each unit's drop-in, in place of Debian's settings. These are for OVN's own script."""

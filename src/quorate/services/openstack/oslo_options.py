@@ -1,0 +1,48 @@
+"""The names of all options that Debian 13's OpenStack packages document, to find misspelt ones.
+
+`PROJECT-options.txt` in a service's folder has a line for each section: [SECTION] OPTION... Plugins and drivers may
+have more options.
+"""
+
+import difflib
+import pathlib
+from collections.abc import Collection, Iterator, Mapping
+from functools import cache
+
+from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+
+SIMILAR = 0.75
+"""The similarity from which an unknown section counts as a misspelt one, according to `difflib`."""
+
+
+@cache
+def options(project: str) -> Mapping[str, Mapping[str, bool]]:
+    """By section and name: whether an option can occur several times."""
+    files = pathlib.Path(__file__).parents[1].glob(f"*/{project}-options.txt")
+    lines = (line.split() for file in files for line in file.read_text(encoding="utf-8").splitlines()[1:])
+    return {section[1:-1]: {name.rstrip("*"): name.endswith("*") for name in names} for section, *names in lines}
+
+
+def is_multiple(project: str, section: str, option: str) -> bool:
+    """Whether each item of a list has a line of its own."""
+    return options(project).get(section, {}).get(option.replace("-", "_"), False)
+
+
+def misspelt(project: str, path: Path, own_sections: Collection[str]) -> Iterator[Problem]:
+    """A warning about an option that isn't documented. `path` ends with section and option; `own_sections` are the
+    site's, such as the back ends of Cinder.
+    """
+    section, option = (str(word) for word in path[-2:])
+    known = options(project)
+    name = next((each for each in known if each.lower() == section.lower()), None)
+    if name is None:
+        near = difflib.get_close_matches(section, known, 1, SIMILAR)
+        if near and section not in own_sections:
+            what = f"{project} documents no section {quoted(section)}"
+            todo = f"Did you mean {quoted(near[0])}?"
+            yield Problem("unknown-section", path[:-1], what, todo=todo, at_key=True, severity=Severity.WARNING)
+    elif option.replace("-", "_") not in known[name]:
+        what = f"{project} documents no option {quoted(option)} in the section {quoted(name)}"
+        means = "Services ignore unknown options. A plugin may use it."
+        todo = suggestion(option, known[name]) if difflib.get_close_matches(option, known[name], 1) else ""
+        yield Problem("unknown-option", path, what, means, todo, at_key=True, severity=Severity.WARNING)

@@ -1,0 +1,88 @@
+"""Orchestration: Heat's API and engine on every node.
+
+Heat creates users of its own, so that the servers of a stack can report to it. They are in the domain `DOMAIN` of
+Identity, apart from all others. Heat manages them with an account that has no rights elsewhere.
+
+Without Heat's CloudFormation API, servers report to its own API.
+"""
+
+from quorate.cluster.model import Api, Cluster
+from quorate.services import openstack
+from quorate.services.blocks.own_settings import Default
+from quorate.services.declaration import Declaration
+from quorate.services.openstack import Program, Service, Settings
+from quorate.services.openstack.programs import HANG_TIMER
+from quorate.services.parts import Account, Endpoint, Part, Secret
+
+NAME = "orchestration"
+PORT = 8004
+CONFIG = "/etc/heat/heat.conf"
+DOMAIN = "heat"
+ADMINISTRATOR = Account(
+    "heat_domain_admin",
+    "identity-orchestration-domain",
+    ("admin",),
+    domain=DOMAIN,
+    user_roles=("heat_stack_user",),
+)
+
+
+def blueprint(orchestration: Api, cluster: Cluster) -> Part:
+    """Heat's programs on the nodes of `on`."""
+    migrate = ("heat-manage", "db_sync")
+    revisions = "/usr/lib/python3/dist-packages/heat/db/migrations/versions"
+    url = f"{openstack.public_url(PORT, cluster)}/v1/%(project_id)s"
+    service = Service(
+        name=NAME,
+        project="heat",
+        config=CONFIG,
+        settings=settings(cluster),
+        programs=(
+            Program("api", "heat-api.service", "heat-api", wsgi="/usr/bin/heat-wsgi-api", port=PORT),
+            Program(
+                "engine",
+                "heat-engine.service",
+                "heat-engine",
+                command=(HANG_TIMER, "heat.cmd.engine", "heat-engine"),
+                small_host=openstack.single_process(orchestration, CONFIG, "DEFAULT", "num_engine_workers"),
+            ),
+        ),
+        messaging=True,
+        schemas=(openstack.schema(NAME, "heat", orchestration.on, migrate, "heat", revisions),),
+        endpoints=(Endpoint("orchestration", "heat", "Orchestration", url),),
+        accounts=(openstack.account(NAME, "heat"), ADMINISTRATOR),
+    )
+    return openstack.blueprint(service, orchestration.on, cluster)
+
+
+def settings(cluster: Cluster) -> Settings:
+    """The sections of heat.conf."""
+    user = openstack.service_user(NAME, "heat", cluster)
+    return {
+        "DEFAULT": {
+            **openstack.LOGGING,
+            "region_name_for_services": openstack.REGION,
+            "stack_user_domain_name": DOMAIN,
+            "stack_domain_admin": ADMINISTRATOR.name,
+            "stack_domain_admin_password": (Secret(ADMINISTRATOR.secret),),
+            # For passwords in the database, such as hidden parameters of stacks.
+            "auth_encryption_key": (Secret("orchestration-key"),),
+            # The engines of all nodes share the work on a stack. Otherwise, one of them would do all of it.
+            "convergence_engine": "true",
+            "num_engine_workers": Default("2"),
+            "default_software_config_transport": Default("POLL_SERVER_HEAT"),
+            "default_deployment_signal_transport": Default("HEAT_SIGNAL"),
+        },
+        "database": openstack.sql(NAME, "heat", cluster),
+        "keystone_authtoken": openstack.authtoken(NAME, "heat", cluster),
+        # By a trust, this account acts for a stack's owner in the project of the stack.
+        "trustee": {option: value for option, value in user.items() if not option.startswith("project_")},
+        "clients": {"ca_file": openstack.CA},
+        "clients_keystone": {"auth_uri": openstack.public_url(5000, cluster)},
+        "oslo_middleware": openstack.BEHIND_FRONT,
+        "oslo_concurrency": {"lock_path": "/run/heat"},
+        "oslo_messaging_notifications": {"driver": "noop"},
+    }
+
+
+DECLARATION = Declaration(blueprint, cache_user="heat", lab_gibibytes=lambda _: 4)

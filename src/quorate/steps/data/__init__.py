@@ -1,0 +1,10 @@
+"""Steps for the content of the database, the brokers and Identity.
+
+databases   databases, their accounts, and settings of the running server
+encryption  TLS between the services and their database
+migrations  tables of the installed release, and Nova's cells
+identity    Identity's first content, service accounts and the catalogue
+keys        key repositories of Identity
+first       the first server of a new cluster of servers: RabbitMQ's, and those of OVN's databases
+brokers     the password of the brokers' account, and unused streams
+"""

@@ -1,0 +1,10 @@
+"""Steps for the system of one host.
+
+users        owners of replicated data, with the same numbers on all hosts of a volume
+packages     Debian packages, installed without starting services
+programs     the package with Quorate's own programs
+files        configuration files and secrets
+interfaces   the hosts' interfaces to provider networks
+units        systemd units: enabled, started, restarted
+hypervisors  whether a host can be a compute node of this cloud
+"""

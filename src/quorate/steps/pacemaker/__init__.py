@@ -1,0 +1,9 @@
+"""Steps for the cluster, and for the services that it runs.
+
+cluster    Corosync, Pacemaker and the CIB
+agents     new resource agents for running resources, without a stop
+staging    services that enter the cluster's configuration after their first migration
+managed    units that Pacemaker runs, and whether they have read their files
+restarts   their restarts
+balancing  HAProxy's connections to API servers that still run without TLS
+"""

@@ -1,0 +1,116 @@
+"""Refuses to switch a service to or from Ceph while it has data. Quorate moves none."""
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from typing import ClassVar
+
+from quorate.cluster.model import Cluster
+from quorate.errors import Refused
+from quorate.hosts import Hosts
+from quorate.hosts.facts import Request
+from quorate.progress import Say
+from quorate.services import block_storage, compute, image
+from quorate.services.blocks import ceph
+from quorate.steps.data.databases import sql_states, why_no_sql
+from quorate.steps.host.files import WriteFile
+from quorate.steps.step import Phase, Step, View
+
+
+@dataclass(frozen=True)
+class Store:
+    """Where a service keeps its data."""
+
+    use: str
+    config: str
+    in_ceph: str
+    """Matches a line of `config` if the data is in any Ceph."""
+    key: str
+    """In the cluster file."""
+    query: str = ""
+    """Lists the data. Without it, libvirt does."""
+
+
+STORES = (
+    Store(
+        "images",
+        image.CONFIG,
+        "^enabled_backends *=.*:rbd",
+        "`store` of `image`",
+        "SELECT id FROM glance.images WHERE NOT deleted AND size IS NOT NULL",
+    ),
+    Store(
+        "volumes",
+        block_storage.CONFIG,
+        "^volume_driver *=.*RBDDriver",
+        "`store` of `block-storage`",
+        "SELECT id FROM cinder.volumes WHERE NOT deleted AND host IS NOT NULL",
+    ),
+    Store("servers", compute.CONFIG, "^images_type *= *rbd", "`disks` of `compute`"),
+)
+OURS = "^# Written by Quorate"
+
+
+@dataclass(frozen=True)
+class KeepStore:
+    """Verifies on one host that a new configuration leaves no data behind."""
+
+    host: str
+    store: Store
+    file: WriteFile
+    uses_ceph: bool
+    """Whether the cluster file gives this use to its section `ceph`."""
+    phase: ClassVar[Phase] = Phase.STORES
+
+    @property
+    def title(self) -> str:
+        """The change."""
+        return f"verify that no {self.store.use} stay behind in another store"
+
+    def requests(self) -> Mapping[str, Request]:
+        """The service's configuration, and that for Ceph."""
+        return {self.host: Request(files=frozenset({self.file.path, ceph.configuration(self.store.use)}))}
+
+    def differs(self, view: View) -> str | None:
+        """Due before the configuration changes on a host that gets or loses its settings for Ceph."""
+        files = view[self.host].files
+        had_ceph = files.get(ceph.configuration(self.store.use)) is not None
+        if had_ceph == self.uses_ceph or files.get(self.file.path) is None or not self.file.differs(view):
+            return None
+        return "Ceph is new" if self.uses_ceph else "Ceph was in use"
+
+    async def do(self, hosts: Hosts, view: View, say: Say) -> None:
+        """Raises Refused if the store changes, and has data or can't be asked."""
+        host = await hosts.host(self.host)
+
+        async def has(pattern: str) -> bool:
+            return not (await host.run("grep", "-Eq", pattern, self.file.path, check=False)).status
+
+        is_wanted = bool(re.search(self.store.in_ceph, self.file.content.decode(errors="replace"), re.MULTILINE))
+        if not await has(OURS) or await has(self.store.in_ceph) == is_wanted:
+            return
+        if not self.store.query:
+            listed = await host.run("virsh", "--connect", "qemu:///system", "list", "--all", "--name")
+        elif server := next(iter(sql_states(view)), None):
+            listed = await (await hosts.host(server)).run("mariadb", "-N", "-e", self.store.query)
+        else:
+            raise self._refusal(f"it may have {self.store.use}: {why_no_sql(view)}", is_wanted)
+        if count := len(listed.stdout.split()):
+            raise self._refusal(f"it has {self.store.use}: {count}", is_wanted)
+
+    def _refusal(self, reason: str, to_ceph: bool) -> Refused:
+        return Refused(
+            f"the store would change {'to' if to_ceph else 'from'} Ceph, but {reason}",
+            where=self.host,
+            means="Quorate moves no data, so it would be out of reach. The service keeps its settings.",
+            todo=f"Write the present {self.store.key} in the cluster file, or delete these {self.store.use} first.",
+        )
+
+
+def store_steps(cluster: Cluster, steps: Iterable[Step]) -> Iterator[KeepStore]:
+    """A step for each configuration among these steps that names a store."""
+    for step in steps:
+        for store in STORES:
+            is_there = bool(store.query) != (step.host in cluster.compute_nodes)
+            if isinstance(step, WriteFile) and step.path == store.config and is_there:
+                yield KeepStore(step.host, store, step, store.use in cluster.ceph_uses)
