@@ -17,9 +17,8 @@ from functools import partial
 from pathlib import Path
 
 from quorate.backup import making
-from quorate.cli.backup_site import KEY, key_of, open_site, source_of
-from quorate.cli.backup_target import open_target
-from quorate.cli.site import Site
+from quorate.backup.opening import open_target
+from quorate.backup.site import KEY, key_of, open_site, source_of
 from quorate.drill.clients import probing
 from quorate.drill.clients.probe import ProbeContext
 from quorate.drill.clients.probing import Probing
@@ -28,6 +27,7 @@ from quorate.drill.probes.sql import Sql
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
 from quorate.services.database.mariadb import NAME, SOCKET
+from quorate.site import Site
 from quorate.steps.data.databases import CLIENT
 
 STEADY, LIMIT = 3.0, 60.0

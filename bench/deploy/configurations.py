@@ -21,9 +21,9 @@ from bench.failover.configurations.crmsh import CRMSH
 from bench.shared.place import Place
 
 import quorate
-from quorate.cli.site import Site
 from quorate.lab.command import run_long
 from quorate.progress import Progress, Silent
+from quorate.site import Site
 
 AUTOMATION = Path(__file__).with_name("automation")
 

@@ -9,7 +9,7 @@ from bench.failover.configurations.crmsh import CRMSH
 from bench.shared.cluster_files import values
 from ruamel.yaml import YAML
 
-from quorate.cli.site import Site
+from quorate.site import Site
 
 PACKAGES = (
     "corosync",

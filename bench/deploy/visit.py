@@ -16,11 +16,11 @@ from bench.shared.place import Place
 
 from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
-from quorate.cli.site import Site
 from quorate.errors import QuorateError
 from quorate.hosts.waiting import until
 from quorate.lab import LabSpec
 from quorate.progress import Progress
+from quorate.site import Site
 
 EXAMPLE = "database.yaml"
 FOR_ANSIBLE = "python3-apt"

@@ -5,10 +5,10 @@ from typing import Protocol
 
 from bench.shared.place import Place
 
-from quorate.cli.site import Site
 from quorate.drill.audit.phases import Signs
 from quorate.drill.faults import FAULTS, Fault
 from quorate.progress import Progress
+from quorate.site import Site
 
 STANDBY = dataclasses.replace(FAULTS["standby"], description="{target} is in standby")
 """Planned work with Pacemaker. It lasts as long as the trial requires."""

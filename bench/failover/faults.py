@@ -15,7 +15,6 @@ from bench.shared.client import NAME
 from bench.shared.place import Place
 
 from quorate.cli import drill_tools
-from quorate.cli.site import Site
 from quorate.drill.audit.phases import Signs, completed
 from quorate.drill.faults import FAULTS as DRILL_FAULTS
 from quorate.drill.faults import POWER_LOSS, Fault, Tools
@@ -24,6 +23,7 @@ from quorate.drill.faults.targets import Target
 from quorate.drill.faults.wiring import wiring
 from quorate.errors import HostError
 from quorate.hosts import Hosts
+from quorate.site import Site
 
 PROGRAM = "mariadbd"
 

@@ -21,8 +21,8 @@ from bench.shared.place import Place
 
 from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
-from quorate.cli.site import Site
 from quorate.lab import LabSpec
+from quorate.site import Site
 
 APART = 70.0
 """Seconds between two trials of the same fault. A server that fails again sooner is in a crash loop, and Quorate leaves

@@ -26,7 +26,6 @@ from bench.shared.waiting import require
 
 from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
-from quorate.cli.site import Site
 from quorate.cluster.model import Use
 from quorate.drill.audit import journals
 from quorate.drill.clients import outage, probing
@@ -36,6 +35,7 @@ from quorate.drill.run.breaking import START_LIMIT, STEADY
 from quorate.drill.spec import REPAIR_LIMIT
 from quorate.errors import HostError, QuorateError
 from quorate.services.database import galera
+from quorate.site import Site
 
 EVERY = 3.0
 """Seconds from one pause to the next."""

@@ -9,8 +9,8 @@ from typing import Any
 
 import jinja2
 
-from quorate.cli.site import Site
 from quorate.design.fencing import secret
+from quorate.site import Site
 
 FOLDER = Path(__file__).with_name("templates")
 

@@ -7,11 +7,11 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from quorate.cli.site import Site
 from quorate.drill.run import diagnostics
 from quorate.errors import QuorateError
 from quorate.lab import Lab, LabSpec
 from quorate.progress import Progress
+from quorate.site import Site
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 

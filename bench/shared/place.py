@@ -4,8 +4,8 @@ import asyncio
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from quorate.cli.site import Site
 from quorate.hosts import Hosts, NewFile, Result
+from quorate.site import Site
 from quorate.steps.host.units import WITHOUT_SYSV
 
 

@@ -13,8 +13,15 @@ from importlib.util import find_spec, spec_from_loader
 from types import CodeType, ModuleType
 
 MOVED = {
+    "cli.backup_extras": "backup.extras",
+    "cli.backup_settings": "backup.site_settings",
+    "cli.backup_target": "backup.opening",
+    "cli.backup_warnings": "backup.warnings",
     "cli.ending": "cli.signals",
+    "cli.locks": "site.locks",
     "cli.ordering": "cli.drill_options",
+    "cli.own_files": "site.own_files",
+    "cli.restore_cloud": "backup.cloud",
     "cluster.authority": "credentials.authority",
     "cluster.certificates": "credentials.certificates",
     "cluster.keyring": "credentials.keyring",

@@ -24,7 +24,7 @@ The files are made from the templates in `bench/shared/templates/`.
 from bench.failover.configurations.pacemaker_by_hand import PacemakerByHand
 from bench.shared.cluster_files import render
 
-from quorate.cli.site import Site
+from quorate.site import Site
 
 OPTIONS = (
     "crypto_cipher: aes256",

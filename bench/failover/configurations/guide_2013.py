@@ -22,7 +22,7 @@ from bench.failover.configurations.pacemaker_by_hand import (
     PacemakerByHand,
 )
 
-from quorate.cli.site import Site
+from quorate.site import Site
 
 OPTIONS = (
     "token: 10000",

@@ -23,13 +23,13 @@ from collections.abc import Sequence
 from bench.shared.place import Place
 from bench.shared.waiting import reach, require
 
-from quorate.cli.site import Site
 from quorate.drill.audit.phases import Signs
 from quorate.drill.faults import Fault, Tools
 from quorate.drill.faults.targets import Target
 from quorate.errors import HostError
 from quorate.hosts import NewFile
 from quorate.progress import Progress
+from quorate.site import Site
 
 MARIADB, CHECK = "kolla-mariadb-container.service", "kolla-mariadb_clustercheck-container.service"
 DATA = "/var/lib/mysql"

@@ -17,12 +17,12 @@ from bench.shared.place import Place
 from bench.shared.waiting import clear_failures, reach, require
 
 from quorate import live
-from quorate.cli.site import Site
 from quorate.drill.audit.phases import Signs, completed
 from quorate.drill.faults import Fault
 from quorate.errors import HostError
 from quorate.hosts import NewFile
 from quorate.progress import Progress, Say
+from quorate.site import Site
 
 VOLUME = "mysql"
 DATA = "/var/lib/mysql"

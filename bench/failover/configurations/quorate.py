@@ -15,13 +15,13 @@ from bench.shared.waiting import clear_failures, reach
 
 from quorate import live
 from quorate.cli import converge
-from quorate.cli.site import Site
 from quorate.drill.audit import phases
 from quorate.drill.audit.phases import Signs
 from quorate.drill.faults import Fault
 from quorate.drill.spec import REPAIR_LIMIT
 from quorate.progress import Progress
 from quorate.services.database.mariadb import ADDRESS, NAME, SERVER
+from quorate.site import Site
 
 
 @dataclass(frozen=True)

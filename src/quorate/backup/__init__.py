@@ -1,5 +1,15 @@
 """Backups. The database is copied on its active node, and restored through a second server.
 
+routine      makes and verifies the backups of a site
+restoring    a restore from beginning to end
+cloud        compares restored databases with the running cloud
+extras       what a backup has besides the database
+site_settings
+             backs up the cluster file and the state folder, also after a change
+warnings     what `status` and `check` report about backups
+site         a site's key, and the database's hosts
+opening      a site's target, with its credentials
+
 targets      where backups are stored: what all places have in common
 folders      a folder on this machine
 remotes      another machine, over SFTP or in S3

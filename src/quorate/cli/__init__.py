@@ -32,19 +32,12 @@ first_server       the first server of a lab's cloud, which `demo` creates and d
 keys               `keys`: compare and rotate the keys of the Identity service
 backup             `backup`: protect the cloud's data against deletion and destruction
 restore            `restore`: replace databases or tables by those of a backup
-backup_site        what these two share: options, the site with its key, the database's hosts
-restore_cloud      compares restored databases with the running cloud
-backup_extras      what a backup has besides the database
-backup_settings    backs up the cluster file and the state folder, also after a change
-backup_warnings    what `status` and `check` report about backups
+backup_site        what these two share: options and texts
 backup_extract     `backup extract`: the cluster file and state folder, on a new machine
 moment             a moment in the past, as people write it
 drill_backups      backups for the drill of an accidental deletion
 drill_rebuilding   new nodes and their data, for the drill of a total loss
-backup_target      the place for backups that a command uses, with its credentials
-site               the cluster file with its folder, secrets, lab and hosts; the options `--file` and `--output`
-locks              locks for commands that must not run twice at once
-own_files          the folders with a site's own files for services
+site               the options `--file` and `--output`
 clouds             clouds.yaml for OpenStack clients
 progress           progress on a terminal, or as plain lines
 signals            clean shutdown at SIGTERM and SIGHUP

@@ -10,40 +10,24 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
-from quorate.backup import attempts, catalogue, making, verified
-from quorate.backup import logs as binary_logs
+from quorate.backup import attempts, catalogue, routine, verified
 from quorate.backup.catalogue import Backup, Rows, Unusable
-from quorate.backup.scratch import Scratch
-from quorate.backup.targets import Target
-from quorate.cli import backup_extras
-from quorate.cli.backup_extract import extract
-from quorate.cli.backup_site import (
+from quorate.backup.opening import open_target
+from quorate.backup.site import (
     KEY,
-    RESTORING,
-    SCRATCH,
-    VERIFYING,
-    From,
-    Name,
-    To,
-    Yes,
     alone,
-    beside,
     choose,
-    hosts_of,
     key_of,
-    mention_lost,
     open_site,
-    readable,
-    rows_in,
-    running_servers,
-    source_of,
 )
-from quorate.cli.backup_target import open_target
+from quorate.backup.targets import Target
+from quorate.cli.backup_extract import extract
+from quorate.cli.backup_site import From, Name, To, Yes, mention_lost, readable, rows_in
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.errors import HostError, InputError
-from quorate.live import active_on
-from quorate.services.database.mariadb import NAME, SOCKET
+from quorate.site import DEFAULT_FILE, Site
+from quorate.site.locks import locked
 
 app = typer.Typer(invoke_without_command=True)
 
@@ -78,18 +62,9 @@ def backup(
             "Without it, the backups can't be decrypted. Keep a copy in another place, but not with the backups."
         )
     target, key = open_target(site, to), key_of(site)
-
-    async def make() -> Backup:
-        async with site.hosts() as hosts:
-            host = await hosts.host(await source_of(hosts, site))
-            with progress().phase(f"Back up the database of {host.name}") as say:
-                made = await making.make(host, SOCKET, target, site.cluster.name, key, say)
-            await backup_extras.save(site, hosts, host, target, made, key)
-            return made
-
     site.enter()
     with alone(site), attempts.recorded(site.folder):
-        made = asyncio.run(make())
+        made = asyncio.run(routine.make(site, target, key, progress()))
     print(f"{target.folder / made.path}: {readable(made.size)}, all changes until {made.moment}")
 
 
@@ -101,15 +76,9 @@ def logs(to: To = None, file: ClusterFile = DEFAULT_FILE) -> None:
     """
     site = open_site(file)
     target, key = open_target(site, to), key_of(site)
-
-    async def copy() -> tuple[Backup, float]:
-        latest = await catalogue.latest(target, site.cluster.name, key)
-        async with site.hosts() as hosts:
-            return latest, (await binary_logs.copy(await running_servers(hosts, site), target, latest, key)).time
-
     site.enter()
-    with alone(site, "backup-logs.lock", "another copy of the changes is running"):
-        latest, time = asyncio.run(copy())
+    with locked(site, "backup-logs.lock", "copy of the changes"):
+        latest, time = asyncio.run(routine.copy_changes(site, target, key))
     print(f"{target.folder / latest.path}: all changes until {catalogue.moment(time)}")
 
 
@@ -155,21 +124,9 @@ def verify(name: Name = None, file: ClusterFile = DEFAULT_FILE, source: From = N
 def _verify(site: Site, target: Target, name: str | None, key: bytes) -> tuple[Backup, Rows]:
     """Restores a backup into a second server, and returns its tables. Raises Unusable if it is damaged."""
     chosen = asyncio.run(choose(site, target, name, key))
-
-    async def examine() -> tuple[Rows, list[str]]:
-        async with site.hosts() as hosts:
-            scratch = Scratch(await hosts.host(await beside(hosts, site)), SOCKET, VERIFYING)
-            with progress().phase(f"Restore {chosen.name} into a second server on {scratch.host.name}"):
-                await scratch.fill(target, chosen, key)
-            try:
-                with progress().phase("Check all tables"):
-                    return await scratch.check(chosen)
-            finally:
-                await scratch.clear()
-
     site.enter()
     with alone(site):
-        rows, wrong = asyncio.run(examine())
+        rows, wrong = asyncio.run(routine.examine(site, target, chosen, key, progress()))
     for line in wrong:
         print(f"  {line}")
     if wrong:
@@ -184,29 +141,17 @@ def clean(yes: Yes = False, file: ClusterFile = DEFAULT_FILE) -> None:
     """Delete what `restore` has left: replaced databases, and second servers. Shows them, and asks."""
     site = open_site(file).enter()
 
-    async def look() -> tuple[str, dict[str, int]]:
-        async with site.hosts() as hosts:
-            node = await active_on(hosts, site.design, NAME)
-            return node, await Scratch(await hosts.host(node), SOCKET, RESTORING).kept()
-
-    async def delete(node: str, names: list[str]) -> None:
-        async with site.hosts() as hosts:
-            await Scratch(await hosts.host(node), SOCKET, RESTORING).discard(names)
-            for name in hosts_of(site):
-                try:
-                    for folder in (SCRATCH, RESTORING, VERIFYING):
-                        if await Scratch(await hosts.host(name), SOCKET, folder).clear():
-                            print(f"Deleted the second server on {name}, {folder}.")
-                except HostError as error:
-                    print(f"Second servers on {name} weren't deleted. {error}", file=sys.stderr)
-
     with alone(site):
-        node, kept = asyncio.run(look())
+        node, kept = asyncio.run(routine.replaced(site))
         for name, size in kept.items():
             print(f"  {name}: {readable(size)}")
         if kept and not yes:
             typer.confirm("Delete these replaced databases? They can't be restored", abort=True)
-        asyncio.run(delete(node, list(kept)))
+        for name, result in asyncio.run(routine.clean(site, node, list(kept))):
+            if isinstance(result, HostError):
+                print(f"Second servers on {name} weren't deleted. {result}", file=sys.stderr)
+            else:
+                print(f"Deleted the second server on {name}, {result}.")
     print(f"Replaced databases deleted: {len(kept)}")
 
 

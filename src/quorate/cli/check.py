@@ -12,9 +12,9 @@ from typing import Annotated
 
 import typer
 
-from quorate.cli import backup_warnings, check_input, check_output, check_topology, check_why
+from quorate.backup import warnings as backup_warnings
+from quorate.cli import check_input, check_output, check_topology, check_why
 from quorate.cli.progress import counter
-from quorate.cli.site import DEFAULT_FILE, Site, load
 from quorate.cluster.facility import Waiver
 from quorate.cluster.loading import Loaded
 from quorate.errors import InputError
@@ -32,6 +32,7 @@ from quorate.proof.lint.run import Finding
 from quorate.proof.scheduler.changes import Reaction, Verb, change_of, predict_change
 from quorate.proof.services import Service
 from quorate.proof.unmanaged import Unmanaged, predictions
+from quorate.site import DEFAULT_FILE, Site, load
 
 
 class Form(enum.StrEnum):

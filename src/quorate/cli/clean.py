@@ -7,7 +7,8 @@ import typer
 
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
+from quorate.cli.site import ClusterFile
+from quorate.site import DEFAULT_FILE, Site
 from quorate.steps.removal import aside
 from quorate.steps.removal.aside import Aside
 

@@ -14,9 +14,9 @@ from pathlib import Path
 
 from ruamel.yaml import YAML
 
-from quorate.cli.site import Site
 from quorate.errors import InputError
 from quorate.services.identity import ADMIN_SECRET
+from quorate.site import Site
 
 IDENTITY_PORT = 5000
 

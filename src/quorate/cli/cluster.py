@@ -6,8 +6,9 @@ import sys
 import typer
 
 from quorate.cli import clouds
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site, load
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cluster import writing
+from quorate.site import DEFAULT_FILE, Site, load
 
 
 def register(app: typer.Typer) -> None:

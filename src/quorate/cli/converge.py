@@ -11,10 +11,10 @@ from typing import Annotated
 import typer
 from rich.console import Console
 
-from quorate.cli import backup_settings, clouds
-from quorate.cli.locks import locked
+from quorate.cli import clouds
+from quorate.cli.backup_site import save_settings
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, failed_starts, sizes, steps
 from quorate.converge.compute_nodes import Result
 from quorate.design import work_out
@@ -23,6 +23,8 @@ from quorate.hosts import Hosts
 from quorate.live import State, faults, interpret, planned, requests, wait_until_ready
 from quorate.live.settling import settle
 from quorate.progress import Progress, Say, Silent
+from quorate.site import DEFAULT_FILE, Site
+from quorate.site.locks import locked
 from quorate.steps.storage import volume_stores
 from quorate.steps.storage.ceph_access import ceph_steps
 from quorate.steps.storage.stores import store_steps
@@ -137,7 +139,7 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
 
     with only_one(site):
         outcome = asyncio.run(bring_about())
-        backup_settings.save_if_outdated(site, shown)
+        save_settings(site, shown)
     return outcome
 
 

@@ -13,12 +13,13 @@ from rich.console import Console
 
 from quorate.cli import converge, drill, first_server, lab
 from quorate.cli.drill_options import DEFAULTS, Options
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
+from quorate.cli.site import ClusterFile
 from quorate.drill.judgement.addresses import SERVER
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.server.first import FirstServer
 from quorate.services import block_storage, compute
 from quorate.services.identity import ADMIN_SECRET
+from quorate.site import DEFAULT_FILE, Site
 
 FAULT, TARGET = "power-loss", "active:database"
 CLOUD_PATIENCE = 900.0

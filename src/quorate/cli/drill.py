@@ -12,7 +12,7 @@ from rich.console import Console
 from quorate.cli import drill_options, drill_sequences, drill_table
 from quorate.cli.drill_options import ANY_WORK, DEFAULTS, Options
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cluster.findings import suggestion
 from quorate.drill import report
 from quorate.drill.faults import FAULTS, overlap
@@ -24,6 +24,7 @@ from quorate.drill.sequences.campaign import Attempt
 from quorate.drill.spec import REPAIR_LIMIT
 from quorate.errors import InputError, Refused
 from quorate.progress import Silent
+from quorate.site import DEFAULT_FILE, Site
 
 
 def register(app: typer.Typer) -> None:

@@ -3,15 +3,15 @@
 import time
 
 from quorate.backup import catalogue, logs, making, replay
+from quorate.backup.opening import open_target
 from quorate.backup.scratch import Scratch
-from quorate.cli.backup_site import KEY, RESTORING
-from quorate.cli.backup_target import open_target
-from quorate.cli.site import Site
+from quorate.backup.site import KEY, RESTORING
 from quorate.errors import QuorateError
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
 from quorate.progress import Silent
 from quorate.services.database.mariadb import NAME, SOCKET
+from quorate.site import Site
 from quorate.steps.data.databases import CLIENT
 
 SQL = (*CLIENT, "--batch", "--skip-column-names")

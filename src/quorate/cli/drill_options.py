@@ -7,7 +7,6 @@ from dataclasses import dataclass
 from rich.console import Console
 
 from quorate.cli import drill_tools, first_server
-from quorate.cli.site import Site
 from quorate.drill.audit import fencing_history
 from quorate.drill.audit.fencing import BmcLog, PowerRequest
 from quorate.drill.faults import FAULTS, POWER_LOSS, Fault, overlap
@@ -16,6 +15,7 @@ from quorate.drill.spec import REPAIR_LIMIT, Drill, with_probe
 from quorate.errors import InputError
 from quorate.hosts import Hosts
 from quorate.lab import Lab
+from quorate.site import Site
 
 ANY_WORK = "any"
 

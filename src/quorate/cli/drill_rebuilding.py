@@ -10,13 +10,13 @@ import sys
 import time
 from collections.abc import Mapping
 
-from quorate.cli.site import Site
 from quorate.drill.tools import own_commands
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
 from quorate.progress import Silent
 from quorate.services import image
 from quorate.services.database import mariadb as database
+from quorate.site import Site
 from quorate.steps.data.databases import CLIENT
 
 INTERVAL = 5.0

@@ -14,7 +14,7 @@ from rich.console import Console
 from quorate.cli import converge, drill_options, drill_table
 from quorate.cli.drill_options import ANY_WORK, Options
 from quorate.cli.progress import progress
-from quorate.cli.site import Format, Site
+from quorate.cli.site import Format
 from quorate.cluster import units, writing
 from quorate.drill import report
 from quorate.drill.faults import FAULTS, overlap
@@ -26,6 +26,7 @@ from quorate.drill.sequences.series import Series
 from quorate.drill.spec import Drill, Interrupted
 from quorate.errors import InputError, QuorateError, Refused
 from quorate.progress import Progress, Silent
+from quorate.site import Site
 
 SEEDS = 1_000_000
 

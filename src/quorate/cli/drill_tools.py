@@ -9,7 +9,6 @@ from ipaddress import IPv4Address
 from quorate.cli.drill_backups import DrillBackups
 from quorate.cli.drill_rebuilding import LabRebuilding
 from quorate.cli.facility import Parts
-from quorate.cli.site import Site
 from quorate.credentials.authority import FRONT
 from quorate.drill.faults import Cut, Tools
 from quorate.drill.tools.commands import NodeCommands
@@ -18,6 +17,7 @@ from quorate.drill.tools.packages import DesignPackages
 from quorate.drill.tools.processes import UnitProcesses
 from quorate.hosts import Hosts
 from quorate.lab import DropSpec, Lab, Nodes
+from quorate.site import Site
 
 
 def tools(site: Site, hosts: Hosts) -> Tools:

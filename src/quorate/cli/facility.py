@@ -4,9 +4,9 @@ import asyncio
 import dataclasses
 from collections.abc import Iterable, Sequence
 
-from quorate.cli.site import Site
 from quorate.lab import DamageSpec, Lab
 from quorate.proof.dependencies.damage import Damage, MachineGraph, machine_graph
+from quorate.site import Site
 
 
 class Twin:

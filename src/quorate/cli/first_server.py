@@ -6,12 +6,12 @@ import json
 from pathlib import Path
 
 from quorate.cli.progress import progress
-from quorate.cli.site import Site
 from quorate.drill.server import cloud, first
 from quorate.drill.server.first import FirstServer, Outside, System
 from quorate.errors import InputError
 from quorate.lab import guest
 from quorate.services.identity import ADMIN_SECRET
+from quorate.site import Site
 
 APIS = ("identity", "image", "compute", "network", "block-storage")
 

@@ -9,10 +9,10 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
-from quorate.cli import backup_settings
+from quorate.cli.backup_site import save_settings
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.credentials.keyring import STAGED, KeyRing, fingerprint
 from quorate.errors import InputError
 from quorate.hosts import Hosts
@@ -21,6 +21,7 @@ from quorate.operations import rotation
 from quorate.progress import Progress, Silent
 from quorate.services import identity
 from quorate.services.parts import KeyRepository
+from quorate.site import DEFAULT_FILE, Site
 from quorate.steps.data import keys
 
 app = typer.Typer(help="Compare and rotate the keys of the Identity service.", no_args_is_help=True)
@@ -77,7 +78,7 @@ def rotate(names: Names = None, file: ClusterFile = DEFAULT_FILE, output: Output
 
     with only_one(site):
         done = asyncio.run(turn())
-        backup_settings.save_if_outdated(site, shown)
+        save_settings(site, shown)
     if output is Format.JSON:
         print(json.dumps(done, indent=2))
         return
@@ -103,7 +104,7 @@ def revoke(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
 
     with only_one(site):
         ring = asyncio.run(replace())
-        backup_settings.save_if_outdated(site, shown)
+        save_settings(site, shown)
     if output is Format.JSON:
         print(json.dumps({"name": repository.name, "primary": ring.primary, "hosts": list(repository.hosts)}, indent=2))
     else:

@@ -15,7 +15,7 @@ from quorate.cli import clouds
 from quorate.cli.facility import Twin
 from quorate.cli.lab_spec import choose_nodes, spec_of
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site, read_file
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cluster.twin import twin
 from quorate.credentials.secrets import new_ceph_key
 from quorate.errors import InputError
@@ -24,6 +24,7 @@ from quorate.lab.machine import Condition
 from quorate.lab.spec import BMC_SECONDS
 from quorate.proof.dependencies.damage import Damage
 from quorate.services.blocks import ceph
+from quorate.site import DEFAULT_FILE, Site, read_file
 
 app = typer.Typer(help="Run a copy of the cluster on this machine, to test failures on.", no_args_is_help=True)
 

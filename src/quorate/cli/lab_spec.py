@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
-from quorate.cli.site import Site
 from quorate.cluster.model import Cluster, Host, Services
 from quorate.design.model import Design, HostDesign
 from quorate.errors import InputError
@@ -21,6 +20,7 @@ from quorate.lab import (
 )
 from quorate.services import SERVICES
 from quorate.services.blocks import ceph, external_stores
+from quorate.site import Site
 
 COMPUTE_MEMORY = "3G"
 """The memory of a compute node: QEMU emulates the servers, and each takes 200 MB and more."""

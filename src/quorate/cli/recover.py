@@ -9,7 +9,7 @@ import typer
 
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
+from quorate.cli.site import ClusterFile
 from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
 from quorate.live import State, galera_copies, read
@@ -21,6 +21,7 @@ from quorate.progress import Say
 from quorate.services import messaging
 from quorate.services.blocks.replicated_filesystem import filesystem_id
 from quorate.services.parts import ServiceDesign, Volume
+from quorate.site import DEFAULT_FILE, Site
 
 START_LIMIT = 300.0
 """Seconds for the service to start. After a crash, MariaDB first replays its log."""

@@ -20,12 +20,13 @@ from rich.markup import escape
 from rich.table import Table
 from typer.core import TyperGroup
 
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.drill.report import comparing, reading, rendering
 from quorate.drill.report.comparing import Change, Difference, Span
 from quorate.drill.report.model import document_schema
 from quorate.drill.report.reading import Found
 from quorate.errors import InputError
+from quorate.site import DEFAULT_FILE
 
 DEFAULT = "page"
 

@@ -2,10 +2,8 @@
 
 import asyncio
 import contextlib
-import dataclasses
 import enum
 import sys
-import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -15,37 +13,22 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
-from quorate.backup import catalogue, logs, lost, replay, selection
+from quorate.backup import catalogue, logs, selection
 from quorate.backup.catalogue import Backup, Unusable
-from quorate.backup.logs import Running
-from quorate.backup.scratch import Comparison, Scratch
+from quorate.backup.cloud import Prospect
+from quorate.backup.opening import open_target
+from quorate.backup.restoring import Restoring, last, usable
+from quorate.backup.scratch import Comparison
 from quorate.backup.selection import Selection
+from quorate.backup.site import alone, choose, key_of, open_site
 from quorate.backup.targets import Target
-from quorate.cli import backup_extras, moment, restore_cloud
-from quorate.cli.backup_site import (
-    RESTORING,
-    SCRATCH,
-    From,
-    Name,
-    Yes,
-    alone,
-    beside,
-    choose,
-    key_of,
-    mention_lost,
-    open_site,
-    running_servers,
-)
-from quorate.cli.backup_target import open_target
+from quorate.cli import moment
+from quorate.cli.backup_site import From, Name, Yes, mention_lost
 from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
-from quorate.cli.restore_cloud import Prospect
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Site
-from quorate.errors import HostError, InputError, QuorateError, Refused
-from quorate.hosts import Hosts
-from quorate.live import active_on
-from quorate.reconcile import credentials, restored_accounts
-from quorate.services.database.mariadb import NAME, SOCKET
+from quorate.cli.site import ClusterFile
+from quorate.errors import InputError
+from quorate.site import DEFAULT_FILE
 
 LATEST = "latest"
 """The value of `--at` for everything that was copied from lost hosts."""
@@ -106,7 +89,7 @@ def restore(
     end: float | None
     if at == LATEST:
         site.enter()
-        chosen, end = asyncio.run(_last(site, target, name, key))
+        chosen, end = asyncio.run(last(site, target, name, key))
         print(f"Restore everything until {catalogue.moment(end)}: backup {chosen.name}, and the changes after it")
     else:
         end = until.timestamp() if until else None
@@ -116,13 +99,40 @@ def restore(
         elif name is None:
             asyncio.run(_mention_changes(target, chosen, key))
         site.enter()
-    restoring = _Restoring(site, target, key, chosen, end)
+    restoring = Restoring(site, target, key, chosen, end, progress())
     with alone(site):
         if into:
-            asyncio.run(restoring.inspect())
+            scratch = asyncio.run(restoring.inspect())
+            print(
+                f"On {scratch.host.name}, as root: mariadb --socket={scratch.socket}\n"
+                "`quorate backup clean` deletes this server. The next `--into scratch` replaces it."
+            )
             return
         with only_one(site):
-            restoring.replace(databases or (), wanted, yes)
+            restoring.replace(databases or (), wanted, _Terminal(wanted, yes))
+
+
+@dataclass(frozen=True)
+class _Terminal:
+    """See `quorate.backup.restoring.Operator`."""
+
+    tables: Sequence[tuple[str, str]]
+    yes: bool
+
+    def confirm(self, chosen: Backup, found: Comparison, selected: Selection, prospect: Prospect) -> None:
+        if self.tables:
+            _show_tables(chosen, found, self.tables)
+        else:
+            _show(chosen, found, selected.databases)
+        _show_prospect(prospect)
+        if not self.yes:
+            typer.confirm(f"Replace these {'tables' if self.tables else 'databases'}?", abort=True)
+
+    def tell(self, line: str) -> None:
+        print(line)
+
+    def warn(self, line: str) -> None:
+        print(line, file=sys.stderr)
 
 
 async def _mention_changes(target: Target, chosen: Backup, key: bytes) -> None:
@@ -130,160 +140,7 @@ async def _mention_changes(target: Target, chosen: Backup, key: bytes) -> None:
     with contextlib.suppress(Unusable):
         if (copied := await logs.copied(target, chosen, key)).parts:
             print(f"Later changes aren't restored. They were copied until {catalogue.moment(copied.time)}: see `--at`.")
-    mention_lost(await _usable(target, chosen.cluster, key))
-
-
-async def _usable(target: Target, cluster: str, key: bytes) -> list[Backup]:
-    return [each for each in (await catalogue.read_all(target, cluster, key)).values() if isinstance(each, Backup)]
-
-
-async def _last(site: Site, target: Target, name: str | None, key: bytes) -> tuple[Backup, float]:
-    if name:
-        chosen = await choose(site, target, name, key)
-        return chosen, (await logs.copied(target, chosen, key)).time
-    async with site.hosts() as hosts:
-        return await replay.last(target, site.cluster.name, key, await running_servers(hosts, site))
-
-
-@dataclass(frozen=True)
-class _Restoring:
-    """A restore of one backup."""
-
-    site: Site
-    target: Target
-    key: bytes
-    chosen: Backup
-    until: float | None
-    """With all changes that began before this moment, in seconds since 1970. None: exactly the backup."""
-
-    async def inspect(self) -> None:
-        """Leaves the second server running."""
-        async with self.site.hosts() as hosts:
-            scratch = Scratch(await hosts.host(await beside(hosts, self.site)), SOCKET, SCRATCH)
-            await self._fill(hosts, scratch)
-        print(
-            f"On {scratch.host.name}, as root: mariadb --socket={scratch.socket}\n"
-            "`quorate backup clean` deletes this server. The next `--into scratch` replaces it."
-        )
-
-    def replace(self, databases: Sequence[str], tables: Sequence[tuple[str, str]], yes: bool) -> None:
-        """Shows what differs, asks, and replaces these databases or tables; all databases if there are none."""
-        node, found = asyncio.run(self._prepare())
-        chosen = dataclasses.replace(self.chosen, time=self.until or self.chosen.time)
-        try:
-            if tables:
-                selected = selection.of_tables(found, tables, chosen)
-                _show_tables(chosen, found, tables)
-            else:
-                selected = selection.of_databases(found, databases, chosen)
-                _show(chosen, found, selected.databases)
-            asyncio.run(self._foresee(node, found, selected)).show()
-            if not yes:
-                typer.confirm(f"Replace these {'tables' if tables else 'databases'}?", abort=True)
-            asyncio.run(self._copy_changes())
-            restored = restore_cloud.restored_tables(found, selected)
-            prospect = asyncio.run(self._foresee(node, found, selected))  # again, after the question
-            kept = asyncio.run(self._exchange(node, selected, prospect, credentials.TABLE in restored))
-        finally:
-            asyncio.run(self._clear(node))
-        print(f"Restored: {selected}, as of {chosen.moment}.")
-        for old in kept.values():
-            print(f"  The replaced data is kept as {old}")
-        if kept:
-            print("`quorate backup clean` deletes it.")
-        if not tables and {*selected.databases} == found.backup.keys():
-            asyncio.run(self._note_origin(node))
-        if not asyncio.run(self._copy_changes()):
-            print("Later changes can't be restored until the next backup. Run `quorate backup`.")
-        if restored_accounts.TABLE in selected and (before := kept.get(restored_accounts.TABLE[0])):
-            asyncio.run(self._restart_services(node, before))
-        failures = asyncio.run(restore_cloud.reconcile(self.site, restored, prospect))
-        if backup_extras.IMAGE_TABLE in selected:
-            backup_extras.restore_images(self.site, self.target, self.key)
-        if prospect.differences:
-            print(f"Differences that remain: {len(prospect.differences)}. `quorate status` lists them.")
-        if failures:
-            raise HostError(
-                "\n".join(f"{each.where}: {each.what}" for each in failures),
-                where="after the restore",
-                means="The databases are restored, but the cloud doesn't agree with them yet.",
-                todo="Solve the problem, then run the same command again.",
-            )
-
-    async def _fill(self, hosts: Hosts, scratch: Scratch) -> None:
-        """Restores the backup, and the changes after it, into a second server."""
-        servers: list[Running] = []
-        if self.until:
-            with contextlib.suppress(HostError):  # the target may have all changes
-                servers = await running_servers(hosts, self.site)
-        await replay.restore(scratch, self.target, self.chosen, self.key, progress(), servers, self.until)
-
-    async def _prepare(self) -> tuple[str, Comparison]:
-        async with self.site.hosts() as hosts:
-            scratch = Scratch(await hosts.host(await active_on(hosts, self.site.design, NAME)), SOCKET, RESTORING)
-            await self._fill(hosts, scratch)
-            with progress().phase("Compare it with the data in use"):
-                return scratch.host.name, await scratch.compare()
-
-    async def _foresee(self, node: str, found: Comparison, selected: Selection) -> Prospect:
-        async with self.site.hosts() as hosts:
-            scratch = Scratch(await hosts.host(node), SOCKET, RESTORING)
-            return await restore_cloud.foresee(self.site, hosts, scratch, found, selected)
-
-    async def _exchange(
-        self, node: str, selected: Selection, prospect: Prospect, has_credentials: bool
-    ) -> dict[str, str]:
-        async with self.site.hosts() as hosts:
-            if (active := await active_on(hosts, self.site.design, NAME)) != node:
-                raise Refused(f"the database has moved from {node} to {active}", todo="Run the same command again.")
-            scratch = Scratch(await hosts.host(node), SOCKET, RESTORING)
-            if prospect.corrections or prospect.differences:
-                await restore_cloud.correct(self.site, scratch, prospect)
-            if has_credentials and self.site.design.keys:
-                unread = await restore_cloud.correct_credentials(self.site, scratch, self.target, self.chosen, self.key)
-                for identity in unread:
-                    print(f"No backup has the key of a credential. Delete it: `openstack credential delete {identity}`")
-            stamp = time.strftime("%Y%m%d_%H%M%S", time.gmtime())
-            with progress().phase(f"Replace {selected}"):
-                return await scratch.exchange(selected.databases, stamp, selected.tables)
-
-    async def _copy_changes(self) -> bool:
-        """Copies the changes after the latest backup, because a large restore makes MariaDB delete its older logs.
-
-        False if the server no longer has all of them.
-        """
-        try:
-            async with self.site.hosts() as hosts:
-                servers = await running_servers(hosts, self.site)
-                latest = await catalogue.latest(self.target, self.chosen.cluster, self.key)
-                if latest.position:
-                    await logs.copy(servers, self.target, latest, self.key)
-        except logs.Gap:
-            return False
-        except QuorateError as error:  # such as a target that is read-only
-            print(f"The latest changes weren't copied to the backups: {error}", file=sys.stderr)
-        return True
-
-    async def _note_origin(self, node: str) -> None:
-        """From now on, new backups can replace those of the restored installation."""
-        backups = await _usable(self.target, self.chosen.cluster, self.key)
-        async with self.site.hosts() as hosts:
-            host = await hosts.host(node)
-            origin = lost.installation(self.chosen, backups, await logs.enrol(host, SOCKET))
-            await logs.enrol(host, SOCKET, (origin, *self.chosen.installations[1:]))
-
-    async def _restart_services(self, node: str, before: str) -> None:
-        """Restarts the services that would reject all clients, because their own accounts were replaced."""
-        async with self.site.hosts() as hosts:
-            host = await hosts.host(node)
-            if resources := await restored_accounts.replaced(host, self.site.design, before):
-                with progress().phase("Restart the services whose accounts were replaced") as say:
-                    await restored_accounts.restart(host, resources, say)
-
-    async def _clear(self, node: str) -> None:
-        with contextlib.suppress(HostError):  # the next restore clears it, too
-            async with self.site.hosts() as hosts:
-                await Scratch(await hosts.host(node), SOCKET, RESTORING).clear()
+    mention_lost(await usable(target, chosen.cluster, key))
 
 
 def _show(chosen: Backup, found: Comparison, names: Sequence[str]) -> None:
@@ -322,3 +179,15 @@ def _contents(tables: Mapping[str, int]) -> str:
 
 def _rows(number: int | None) -> str:
     return "missing" if number is None else str(number)
+
+
+def _show_prospect(prospect: Prospect) -> None:
+    if texts := [each.text for each in prospect.corrections if each.text]:
+        print("Quorate corrects these records:", *texts, sep="\n  ")
+    if prospect.differences:
+        print("These differences will remain:", *(each.text for each in prospect.differences), sep="\n  ")
+    if prospect.silent:
+        print(
+            f"No answer from {', '.join(prospect.silent)}. Servers there can't be compared: Nova may stop them, or "
+            "start a second copy on an earlier host."
+        )

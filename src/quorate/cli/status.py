@@ -10,14 +10,16 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from quorate.cli import backup_warnings, restore_cloud
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
+from quorate.backup import cloud
+from quorate.backup import warnings as backup_warnings
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.converge import compute_nodes
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
 from quorate.live import NodeState, Replica, State, ovn, unmet
 from quorate.live.settling import read_twice
 from quorate.services.parts import Clone
+from quorate.site import DEFAULT_FILE, Site
 from quorate.steps.removal import aside
 from quorate.steps.removal.aside import Aside
 from quorate.steps.storage import volume_stores
@@ -44,7 +46,7 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
             of_compute_nodes, of_stores, of_restore = await asyncio.gather(
                 compute_nodes.look(hosts, site.design),
                 volume_stores.failures(hosts, site.cluster),
-                restore_cloud.unsolved(site, hosts),
+                cloud.unsolved(site, hosts),
             )
             up = [name for name, word in of_compute_nodes.items() if word == compute_nodes.UP]
             of_ovn = await ovn.faults(hosts, site.design, (*reachable, *up))

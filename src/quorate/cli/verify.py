@@ -14,9 +14,8 @@ from typing import Annotated
 import typer
 
 from quorate.cli import first_server
-from quorate.cli.locks import locked
 from quorate.cli.progress import progress
-from quorate.cli.site import DEFAULT_FILE, ClusterFile, Format, Output, Site
+from quorate.cli.site import ClusterFile, Format, Output
 from quorate.drill.server import cloud
 from quorate.drill.server.first import System
 from quorate.errors import InputError, LabError, Refused
@@ -24,6 +23,8 @@ from quorate.lab import guest
 from quorate.live import read, unmet
 from quorate.progress import Progress, Silent
 from quorate.services.identity import ADMIN_SECRET
+from quorate.site import DEFAULT_FILE, Site
+from quorate.site.locks import locked
 from quorate.verify import configuration, leftovers, preparation, results, selection, tempest
 from quorate.verify.results import Outcome, Result
 from quorate.verify.running import CONFIGURATION, Workers

@@ -22,11 +22,11 @@ from tests.waiting import await_that
 
 from quorate.backup import logs, replay
 from quorate.backup.signed import Unusable
-from quorate.cli.site import Site
 from quorate.node.galera import servers as galera_servers
 from quorate.node.galera import state as galera_state
 from quorate.services.blocks.backup_schedule import RESULT
 from quorate.services.database import galera
+from quorate.site import Site
 
 pytestmark = pytest.mark.needs(GALERA, "rclone", "age", "mariadb-backup", "zstd", "sshd")
 

@@ -16,12 +16,12 @@ from tests.ports import free_port
 from tests.programs import need
 from tests.unit.hosts.conftest import Sshd, sshd, wait_until_listening
 
+from quorate.backup.opening import open_target
 from quorate.backup.remotes import Remote
 from quorate.backup.targets import Stalled, Target, TargetFailed
-from quorate.cli.backup_target import open_target
-from quorate.cli.site import Site
 from quorate.errors import InputError
 from quorate.lab import Lab
+from quorate.site import Site
 
 __all__ = ["sshd"]
 

@@ -20,14 +20,14 @@ from tests.unit.hosts.conftest import Sshd
 
 from quorate.backup import catalogue
 from quorate.backup.catalogue import Backup
+from quorate.backup.opening import open_target
 from quorate.backup.signed import Unusable, seal, unseal
 from quorate.backup.targets import Target
-from quorate.cli.backup_target import open_target
-from quorate.cli.site import Site
 from quorate.cluster.backup_places import parse
 from quorate.credentials import age
 from quorate.node.backups import installations
 from quorate.services.blocks.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT, VERIFIED_RESULT
+from quorate.site import Site
 from quorate.steps.host.files import write
 
 __all__ = ["s3"]

@@ -14,11 +14,11 @@ from tests.unit.backup.test_remotes import over_ssh
 from tests.unit.backup.test_schedule import Node
 
 from quorate.backup import images
-from quorate.cli.backup_target import open_target
-from quorate.cli.site import Site
+from quorate.backup.opening import open_target
 from quorate.cluster.loading import load
 from quorate.design import work_out
 from quorate.services.blocks.backup_schedule import IMAGES_RESULT, IMAGES_TIMER
+from quorate.site import Site
 
 DAYS = [f"2026070{day}T000000Z" for day in (1, 2, 3)]
 

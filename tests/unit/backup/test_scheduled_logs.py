@@ -19,13 +19,13 @@ from tests.unit.hosts.conftest import Sshd
 from quorate.backup import catalogue, logs
 from quorate.backup.catalogue import Backup
 from quorate.backup.logs import Copied
+from quorate.backup.opening import open_target
 from quorate.backup.remotes import Remote
 from quorate.backup.signed import Unusable
 from quorate.backup.targets import Target
-from quorate.cli.backup_target import open_target
-from quorate.cli.site import Site
 from quorate.node.backups.changes import Log, Part, Position, missing
 from quorate.services.blocks.backup_schedule import LOGS_RESULT
+from quorate.site import Site
 
 __all__ = ["s3", "site"]
 

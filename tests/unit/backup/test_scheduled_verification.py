@@ -8,7 +8,7 @@ import pytest
 from tests.unit.backup.conftest import ROWS, scratch_of
 from tests.unit.backup.test_schedule import Node, found, site
 
-from quorate.cli.backup_target import open_target
+from quorate.backup.opening import open_target
 from quorate.services.blocks import node_programs
 from quorate.services.blocks.backup_schedule import PROGRAMS, RESULT, VERIFIED_RESULT
 

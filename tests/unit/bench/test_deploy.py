@@ -10,8 +10,8 @@ from bench.shared import labs, results
 from ruamel.yaml import YAML
 
 from quorate import live
-from quorate.cli.site import Site
 from quorate.errors import QuorateError
+from quorate.site import Site
 
 
 def trial(set_up=40.0, configuration="quorate", round_=1, unchanged=1.5, **fields):

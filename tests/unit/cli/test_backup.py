@@ -11,10 +11,10 @@ from typer.testing import CliRunner, Result
 from quorate.backup import verified
 from quorate.backup.catalogue import DATA, DESCRIPTION, Backup, Unusable, describe
 from quorate.cli.main import commands
-from quorate.cli.site import Site
 from quorate.credentials.secrets import Secrets
 from quorate.errors import InputError
 from quorate.services.database.mariadb import BACKUP_PACKAGES
+from quorate.site import Site
 
 CONTENT = b"sealed"
 MADE = Backup(

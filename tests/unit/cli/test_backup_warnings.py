@@ -8,7 +8,7 @@ import pytest
 from tests.unit.backup.test_remotes import site
 
 from quorate.backup import attempts, records
-from quorate.cli import backup_warnings
+from quorate.backup import warnings as backup_warnings
 from quorate.cluster.loading import read
 from quorate.errors import HostError
 from quorate.live import interpret

@@ -8,9 +8,9 @@ import typer
 from typer.testing import CliRunner
 
 from quorate.cli import cluster, converge
-from quorate.cli.site import Site
 from quorate.credentials.authority import Authority, certificates_of
 from quorate.errors import InputError
+from quorate.site import Site
 
 app = typer.Typer()
 cluster.register(app)

@@ -9,9 +9,9 @@ from ruamel.yaml import YAML
 from typer.testing import CliRunner
 
 from quorate.cli import clouds, cluster
-from quorate.cli.site import Site
 from quorate.errors import InputError
 from quorate.services.identity import ADMIN_SECRET
+from quorate.site import Site
 
 app = typer.Typer()
 cluster.register(app)

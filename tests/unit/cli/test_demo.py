@@ -7,10 +7,10 @@ import pytest
 from tests.unit.drill.test_verdict import ADDRESS, DATABASE, GOOD
 
 from quorate.cli import demo
-from quorate.cli.site import Site
 from quorate.drill.judgement.addresses import SERVER
 from quorate.drill.server.first import FirstServer
 from quorate.errors import InputError
+from quorate.site import Site
 
 EXAMPLE = Path(__file__).parents[3] / "examples/cloud.yaml"
 

@@ -12,13 +12,14 @@ from quorate.cli import drill, drill_sequences, drill_tools
 from quorate.cli.drill_options import Options
 from quorate.cli.lab_spec import spec_of
 from quorate.cli.main import commands
-from quorate.cli.site import Format, Site
+from quorate.cli.site import Format
 from quorate.drill.faults import FAULTS
 from quorate.drill.report import model
 from quorate.drill.sequences import replay
 from quorate.drill.sequences.campaign import Attempt
 from quorate.errors import InputError, Refused
 from quorate.hosts import Hosts
+from quorate.site import Site
 
 
 def run(*words: str) -> Result:

@@ -9,7 +9,7 @@ import pytest
 
 from quorate.cli import converge, drill_sequences
 from quorate.cli.drill_options import DEFAULTS
-from quorate.cli.site import Format, Site
+from quorate.cli.site import Format
 from quorate.drill import report
 from quorate.drill.faults.targets import Target
 from quorate.drill.report.model import Result
@@ -19,6 +19,7 @@ from quorate.drill.sequences import campaign, replay
 from quorate.drill.sequences.campaign import Attempt
 from quorate.drill.spec import Drill, DrillStopped, new_folder
 from quorate.progress import Progress, Say
+from quorate.site import Site
 
 
 @pytest.fixture

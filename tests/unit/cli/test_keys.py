@@ -7,10 +7,10 @@ import typer
 from typer.testing import CliRunner
 
 from quorate.cli import cluster, keys
-from quorate.cli.site import Site
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import InputError
 from quorate.operations import rotation
+from quorate.site import Site
 
 app = typer.Typer()
 cluster.register(app)

@@ -5,9 +5,9 @@ from pathlib import Path
 import pytest
 
 from quorate.cli.lab import spec_of
-from quorate.cli.site import Site
 from quorate.lab.lab import _fixed
 from quorate.lab.network import bridges
+from quorate.site import Site
 
 SERVICES = "{database: , messaging: , identity: , image: , placement: , compute: , network: }"
 

@@ -8,8 +8,8 @@ import typer
 from typer.testing import CliRunner
 
 from quorate.cli import check, cluster
-from quorate.cli.site import Site, load
 from quorate.errors import InputError
+from quorate.site import Site, load
 from quorate.steps.host import files
 
 FILE = """\

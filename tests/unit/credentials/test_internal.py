@@ -3,9 +3,9 @@
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from quorate.cli.site import Site
 from quorate.credentials import internal
 from quorate.credentials.certificates import read_pair
+from quorate.site import Site
 
 FILE = "cluster: atlas\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: , messaging: , identity: }\n"
 

@@ -11,7 +11,6 @@ from tests.waiting import await_that
 
 from quorate.cli.drill_rebuilding import LabRebuilding
 from quorate.cli.lab import spec_of
-from quorate.cli.site import Site
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
 from quorate.drill.audit.audit import Audit, Injection
@@ -32,6 +31,7 @@ from quorate.drill.spec import Drill
 from quorate.errors import InputError, QuorateError
 from quorate.hosts import Hosts
 from quorate.live.state import State
+from quorate.site import Site
 
 BEFORE = State(
     nodes={},

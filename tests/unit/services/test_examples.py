@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from lxml import etree
 
-from quorate.cli.site import Site
 from quorate.credentials.secrets import new_ceph_key
 from quorate.design import cib, corosync
 from quorate.design.model import HostDesign
 from quorate.services import front
 from quorate.services.blocks import ceph
+from quorate.site import Site
 from quorate.steps.host.files import write
 
 EXAMPLES = sorted((Path(__file__).parents[3] / "examples").glob("*.yaml"))

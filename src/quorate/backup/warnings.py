@@ -3,11 +3,10 @@
 import time
 from pathlib import Path
 
-from quorate.backup import attempts, verified
-from quorate.cli import backup_settings
-from quorate.cli.site import Site
+from quorate.backup import attempts, site_settings, verified
 from quorate.cluster.model import Cluster
 from quorate.live import State, backups
+from quorate.site import Site
 
 
 def of_running(site: Site, state: State) -> list[str]:
@@ -22,7 +21,7 @@ def of_running(site: Site, state: State) -> list[str]:
         found.append(f"{_sentence(failing)} `quorate backup` makes a new one.")
     if unverified:
         found.append(f"{_sentence(unverified)} `quorate backup verify` restores the latest one, as a test.")
-    if backup_settings.is_outdated(site):
+    if site_settings.is_outdated(site):
         found.append("The backups lack the current cluster file or secrets. `quorate apply` adds them.")
     return found
 

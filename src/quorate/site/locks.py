@@ -5,8 +5,8 @@ import fcntl
 import os
 from collections.abc import Iterator
 
-from quorate.cli.site import Site
 from quorate.errors import Refused
+from quorate.site import Site
 
 
 @contextlib.contextmanager

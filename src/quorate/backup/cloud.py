@@ -8,19 +8,19 @@ from quorate.backup.catalogue import Backup
 from quorate.backup.scratch import Comparison, Scratch
 from quorate.backup.selection import Selection
 from quorate.backup.targets import Target
-from quorate.cli.progress import progress
-from quorate.cli.site import Site
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
 from quorate.live import active_on
 from quorate.operations.rotation import CREDENTIALS
+from quorate.progress import Progress
 from quorate.reconcile import afterwards, corrections, credentials, differences, pending, reality, records
 from quorate.reconcile.corrections import Correction
 from quorate.reconcile.differences import NEWER_SERVER, Difference
 from quorate.reconcile.records import Sql
 from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.services.declaration import Restored, Table
+from quorate.site import Site
 
 OF_CLOUD = ("nova", "neutron", "cinder", "placement")
 """The databases that describe servers."""
@@ -35,18 +35,6 @@ class Prospect:
     silent: tuple[str, ...] = ()
     servers: tuple[str, ...] = ()
     """Those that both Nova and a compute node will have."""
-
-    def show(self) -> None:
-        """Prints it."""
-        if texts := [each.text for each in self.corrections if each.text]:
-            print("Quorate corrects these records:", *texts, sep="\n  ")
-        if self.differences:
-            print("These differences will remain:", *(each.text for each in self.differences), sep="\n  ")
-        if self.silent:
-            print(
-                f"No answer from {', '.join(self.silent)}. Servers there can't be compared: Nova may stop them, or "
-                "start a second copy on an earlier host."
-            )
 
 
 def restored_tables(found: Comparison, selected: Selection) -> set[Table]:
@@ -83,13 +71,13 @@ async def correct_credentials(site: Site, scratch: Scratch, target: Target, chos
     return await credentials.encrypt_again(Sql(scratch.host, scratch.socket), KeyRing.parse(site.secret(name)), earlier)
 
 
-async def reconcile(site: Site, restored: Container[Table], prospect: Prospect) -> list[QuorateError]:
+async def reconcile(site: Site, restored: Container[Table], prospect: Prospect, shown: Progress) -> list[QuorateError]:
     """Makes the cloud agree with the restored tables. Returns the failures."""
     reachable = tuple(name for name in site.design.compute_hosts if name not in prospect.silent)
     knows_all = not prospect.silent and all(each.kind != NEWER_SERVER for each in prospect.differences)
     cloud = Restored(restored, reachable, prospect.servers, knows_all)
     async with site.hosts() as hosts:
-        return await afterwards.reconcile(hosts, site.design, site.secret, cloud, progress())
+        return await afterwards.reconcile(hosts, site.design, site.secret, cloud, shown)
 
 
 async def unsolved(site: Site, hosts: Hosts) -> list[str]:

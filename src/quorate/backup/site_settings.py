@@ -5,19 +5,17 @@ backups. Instead, with a schedule, the commands that put new settings or keys to
 """
 
 import asyncio
-import sys
 
 from quorate.backup import catalogue, settings
+from quorate.backup.opening import open_target
+from quorate.backup.site import key_of
 from quorate.backup.targets import Target
-from quorate.cli import own_files
-from quorate.cli.backup_site import key_of
-from quorate.cli.backup_target import open_target
-from quorate.cli.site import Site
 from quorate.errors import HostError, QuorateError
 from quorate.hosts.ssh import Host
 from quorate.live import active_on, backups
 from quorate.progress import Progress
 from quorate.services.database import mariadb as database
+from quorate.site import Site, own_files
 
 SAVED = "backup-settings.sha256"
 """In the state folder: the fingerprint of what the schedule's target has."""
@@ -50,8 +48,8 @@ def is_outdated(site: Site) -> bool:
         return True
 
 
-def save_if_outdated(site: Site, shown: Progress) -> None:
-    """Sends changed settings to the schedule's target. A failure is a warning, as the cluster works without them."""
+def save_if_outdated(site: Site, shown: Progress) -> str:
+    """Sends changed settings to the schedule's target. Returns a warning if that fails, as the cluster still works."""
 
     async def send(target: Target) -> None:
         path = f"{site.cluster.name}{settings.SUFFIX}/{catalogue.new_name()}"
@@ -65,7 +63,8 @@ def save_if_outdated(site: Site, shown: Progress) -> None:
             (site.folder / SAVED).write_text(fingerprint)
         except (QuorateError, OSError) as error:
             what = f"the cluster file and its secrets weren't backed up: {error}"
-            print(f"Warning: {what}. Solve this, then run `quorate apply`.", file=sys.stderr)
+            return f"{what}. Solve this, then run `quorate apply`."
+    return ""
 
 
 def _fingerprint(site: Site) -> str:

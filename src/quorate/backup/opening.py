@@ -8,7 +8,6 @@ from cryptography.hazmat.primitives import serialization
 from quorate.backup.folders import Folder
 from quorate.backup.remotes import Remote
 from quorate.backup.targets import Target, Url
-from quorate.cli.site import Site
 from quorate.cluster import backup_places
 from quorate.cluster.backup_places import Place
 from quorate.credentials.secrets import Secrets
@@ -16,6 +15,7 @@ from quorate.errors import InputError
 from quorate.node.backups import rclone
 from quorate.services.blocks import backup_target
 from quorate.services.blocks.backup_target import SSH_HOSTS, SSH_KEY
+from quorate.site import Site
 
 
 def open_target(site: Site, written: str | None = None) -> Target:

@@ -1,20 +1,17 @@
 """What a backup has besides the database: the images, the cluster file, the state folder, and the cluster's state."""
 
-import asyncio
-
-from quorate.backup import images
+from quorate.backup import images, site_settings
 from quorate.backup.catalogue import Backup
 from quorate.backup.images import Store
 from quorate.backup.targets import Target
-from quorate.cli import backup_settings
-from quorate.cli.progress import progress
-from quorate.cli.site import Site
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.live import active_on
+from quorate.progress import Progress
 from quorate.services.database import mariadb as database
 from quorate.services.image import MOUNT, NAME, TYPES
+from quorate.site import Site
 from quorate.steps.data.databases import CLIENT
 
 IMAGE_TABLE = ("glance", "images")
@@ -22,21 +19,23 @@ IMAGE_TABLE = ("glance", "images")
 IMAGES = "SELECT id FROM glance.images WHERE deleted = 0 AND status = 'active'"
 
 
-async def save(site: Site, hosts: Hosts, host: Host, target: Target, backup: Backup, key: bytes) -> None:
+async def save(
+    site: Site, hosts: Hosts, host: Host, target: Target, backup: Backup, key: bytes, shown: Progress
+) -> None:
     """Adds the rest to a backup of the database."""
-    await backup_settings.save(site, host, target, backup.path, progress())
+    await site_settings.save(site, host, target, backup.path, shown)
     if _has_images(site):
-        with progress().phase("Back up new images") as say:
+        with shown.phase("Back up new images") as say:
             store = await _store(site, hosts)
             await images.save(store, target, site.cluster.name, backup.name, key, say)
         chosen = site.cluster.services.database and site.cluster.services.database.backup
         if chosen and chosen.keep:
-            await _prune(target, site.cluster.name, key)
+            await _prune(target, site.cluster.name, key, shown)
 
 
-async def _prune(target: Target, cluster: str, key: bytes) -> None:
+async def _prune(target: Target, cluster: str, key: bytes, shown: Progress) -> None:
     """Deletes images that no backup needs. A failure doesn't matter for the new backup."""
-    with progress().phase("Delete images that no backup needs") as say:
+    with shown.phase("Delete images that no backup needs") as say:
         try:
             if deleted := await images.prune(target, cluster, key):
                 say(f"deleted: {deleted}")
@@ -44,26 +43,21 @@ async def _prune(target: Target, cluster: str, key: bytes) -> None:
             say(str(error))
 
 
-def restore_images(site: Site, target: Target, key: bytes) -> None:
-    """Restores the images that a restored database of Glance lists, and that were deleted in the meantime."""
+async def restore_images(site: Site, target: Target, key: bytes, shown: Progress) -> tuple[int, list[str]]:
+    """Restores the images that a restored database of Glance lists, and that were deleted in the meantime.
+
+    Returns their number, and those that no backup has.
+    """
     if not _has_images(site):
-        return
-
-    async def restore() -> tuple[int, list[str]]:
-        async with site.hosts() as hosts:
-            store = await _store(site, hosts)
-            missing = set(await _listed(site, hosts)) - set(await store.images() or {})
-            found = await images.search(target, site.cluster.name, missing, key) if missing else {}
-            for name, image in found.items():
-                with progress().phase(f"Restore image {name}, {image.size / 1024**2:.0f} MiB"):
-                    await images.restore(store, target, site.cluster.name, name, image, key)
-            return len(found), sorted(missing - set(found))
-
-    restored, lost = asyncio.run(restore())
-    if restored:
-        print(f"Deleted images restored: {restored}")
-    if lost:
-        print(f"These images have no data, and no backup has them: {', '.join(lost)}")
+        return 0, []
+    async with site.hosts() as hosts:
+        store = await _store(site, hosts)
+        missing = set(await _listed(site, hosts)) - set(await store.images() or {})
+        found = await images.search(target, site.cluster.name, missing, key) if missing else {}
+        for name, image in found.items():
+            with shown.phase(f"Restore image {name}, {image.size / 1024**2:.0f} MiB"):
+                await images.restore(store, target, site.cluster.name, name, image, key)
+        return len(found), sorted(missing - set(found))
 
 
 async def _listed(site: Site, hosts: Hosts) -> list[str]:

@@ -1,0 +1,170 @@
+"""A site: its cluster file, the folder with its secrets and drills, and the connection to its hosts.
+
+own_files  the folders with a site's own files for services
+locks      locks for commands that must not run twice at once
+"""
+
+import sys
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from functools import cached_property
+from pathlib import Path
+
+from quorate.cluster import loading
+from quorate.cluster.document import LARGEST
+from quorate.cluster.findings import Finding, Severity
+from quorate.cluster.loading import Loaded, read
+from quorate.cluster.model import Cluster
+from quorate.credentials import authority, derived, internal
+from quorate.credentials.authority import Authority, Settled
+from quorate.credentials.secrets import Secrets
+from quorate.design import secret_names, work_out
+from quorate.design.model import Design
+from quorate.errors import InputError
+from quorate.hosts import Endpoint, Hosts
+from quorate.lab import Lab
+from quorate.services.blocks import backup_schedule
+from quorate.services.identity import ADMIN_SECRET
+from quorate.site import own_files
+
+DEFAULT_FILE = Path("examples/lab.yaml")
+"""Used if it exists in the current folder: in a checkout, or after `quorate examples`."""
+
+
+def read_file(path: Path) -> bytes:
+    """The content of a cluster file, cut just above the size limit that `load` enforces. Raises InputError."""
+    try:
+        with path.open("rb") as file:
+            return file.read(LARGEST + 1)
+    except OSError as error:
+        todo = "Name it with --file, or set QUORATE_FILE. `quorate examples` writes some to start from."
+        if path == DEFAULT_FILE and isinstance(error, FileNotFoundError):
+            raise InputError("no cluster file is named", todo=todo) from None
+        raise InputError(f"the cluster file can't be read: {error.strerror}", where=str(path), todo=todo) from None
+
+
+def load(path: Path) -> tuple[Loaded, Design]:
+    """Reads a cluster file with the folders that it names, and computes the design.
+
+    Raises InputError, also for own settings and files of a service that can't be used.
+    """
+    loaded = read(read_file(path), str(path))
+    cluster, problems = own_files.with_contents(loaded.cluster, path.parent)
+    design = work_out(cluster)
+    for problem in (*problems, *design.problems):
+        loaded.places.find(problem)
+    if any(finding.severity is Severity.ERROR for finding in loaded.places.findings):
+        raise loaded.places.fail()
+    return replace(loaded, cluster=cluster, warnings=tuple(loaded.places.findings)), design
+
+
+@dataclass(frozen=True)
+class Site:
+    """A cluster file with its design, secrets, certificates and lab."""
+
+    path: Path
+    cluster: Cluster
+    design: Design
+    warnings: tuple[Finding, ...] = ()
+    """Warnings about the cluster file."""
+    default_bmcs: tuple[str, ...] = ()
+    """The nodes whose BMC has a default address."""
+
+    @classmethod
+    def open(cls, path: Path) -> "Site":
+        """Reads the cluster file and computes the design. Raises InputError."""
+        loaded, design = load(path)
+        default_bmcs = tuple(
+            name
+            for name in loaded.cluster.nodes
+            if loaded.origins["nodes", name, "bmc", "ipmi"].startswith(loading.DEFAULT)
+        )
+        return cls(path, loaded.cluster, design, loaded.warnings, default_bmcs)
+
+    def require_bmcs(self) -> None:
+        """Requires that the addresses of all BMCs are written, except in the lab. Raises InputError."""
+        if self.default_bmcs and not self.lab.exists():
+            first = self.default_bmcs[0]
+            raise InputError(
+                f"the BMC address of {' and '.join(self.default_bmcs)} is missing",
+                where=str(self.path),
+                means="Fencing would log in to a default address, which may belong to another machine.",
+                todo=f"Write it for each node: `nodes: {{{first}: {{bmc: {{ipmi: ADDRESS}}}}}}`. For a test on this "
+                "machine, run `quorate lab up` first.",
+            )
+
+    def warn(self) -> None:
+        """Prints the warnings about the cluster file."""
+        for warning in self.warnings:
+            print(warning, file=sys.stderr)
+
+    @property
+    def folder(self) -> Path:
+        """The folder next to the cluster file, for `lab.yaml` it is `lab.quorate/`.
+
+        It has `secrets/`, `tls/`, `tls-internal/` and `drills/`, and for a lab also `lab/` and `ssh_config`.
+        """
+        return self.path.with_suffix(".quorate").absolute()
+
+    @property
+    def secrets(self) -> Secrets:
+        """The site's secrets, created by `quorate init`."""
+        return Secrets(self.folder / "secrets")
+
+    @property
+    def authority(self) -> Authority:
+        """The site's certificates: created by `quorate init`, or provided by the operator."""
+        return Authority(self.folder / "tls", authority.certificates_of(self.cluster), datetime.now(UTC))
+
+    @cached_property
+    def internal_authority(self) -> Authority:
+        """The certificates between the cluster's own programs. Missing ones are created, and old ones renewed.
+
+        Raises InputError.
+        """
+        found = internal.authority(self.folder, self.cluster, datetime.now(UTC))
+        found.settle()
+        return found
+
+    def secret(self, name: str) -> bytes:
+        """The value of a `Secret` in a generated file: a secret or a certificate. Raises InputError, Refused."""
+        if name.startswith(internal.SSH):
+            return internal.ssh_key(self.internal_authority, name)
+        if name.startswith(internal.PREFIX):
+            return self.internal_authority.read(name.removeprefix(internal.PREFIX))
+        if name.startswith(authority.PREFIX):
+            return self.authority.read(name.removeprefix(authority.PREFIX))
+        if name.startswith(backup_schedule.PREFIX):
+            return derived.read(self.secrets, name.removeprefix(backup_schedule.PREFIX))
+        return self.secrets.read(name)
+
+    def make_secrets(self) -> tuple[list[str], Settled]:
+        """Creates missing secrets and certificates, and returns the new ones. Raises InputError, Refused."""
+        return self.secrets.create(self.secret_names()), self.authority.settle()
+
+    def secret_names(self) -> list[str]:
+        """The names of all secrets in the secrets folder."""
+        certificates = (authority.PREFIX, internal.PREFIX)
+        names = {name for name in secret_names(self.cluster) if not name.startswith(certificates)}
+        names = {derived.BASE if name.startswith(backup_schedule.PREFIX) else name for name in names}
+        return sorted(names | ({ADMIN_SECRET} if self.cluster.services.identity else set()))
+
+    @property
+    def lab(self) -> Lab:
+        """The site's lab on this machine, whether it exists or not."""
+        return Lab(self.folder / "lab")
+
+    def enter(self) -> "Site":
+        """Moves this process into the network namespace of the lab, if there is one.
+
+        There SSH, IPMI and the service addresses work as on a real site, without a proxy or port forwarding.
+        """
+        if self.lab.exists():
+            self.lab.enter()
+        return self
+
+    def hosts(self) -> Hosts:
+        """SSH connections to all hosts, with the site's own `ssh_config` if it exists, else the user's."""
+        endpoints = [Endpoint(name, str(self.cluster.ssh_address(name))) for name in self.cluster.all_hosts]
+        config = self.folder / "ssh_config"
+        return Hosts(endpoints, config if config.exists() else None)
