@@ -1,14 +1,13 @@
-"""Modules that have moved. Programs that import one by its old name get the module at its new place.
+"""Old names of modules, and of the names in them. `quorate/__init__.py` installs the finder that keeps them working.
 
-`MOVED` lists them, without the leading `quorate.`. Add a line when you move a module. `quorate/__init__.py` installs
-the finder last in `sys.meta_path`, so it costs nothing until a name isn't found.
+Add a line when you move or rename something. The tables leave out the leading `quorate.`.
 """
 
 import importlib
 import sys
 from collections.abc import Sequence
 from importlib.abc import InspectLoader, MetaPathFinder
-from importlib.machinery import ModuleSpec
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import find_spec, spec_from_loader
 from types import CodeType, ModuleType
 
@@ -233,6 +232,61 @@ MOVED = {
     "services.volume_placement": "services.openstack.volume_placement",
     "services.watchdog": "services.blocks.watchdog",
 }
+"""Modules with a new path."""
+SPLIT = {"cli.backup_site": "backup.site", "cli.site": "site", "services.database": "services.database.mariadb"}
+"""Modules that have given names to another one."""
+RENAMED = {
+    "backup.images.PATIENCE": "STALL_TIMEOUT",
+    "backup.making.SOURCE_PATIENCE": "SOURCE_TIMEOUT",
+    "backup.targets.PATIENCE": "IO_TIMEOUT",
+    "cli.converge.PATIENCE": "SETTLE_TIMEOUT",
+    "cli.demo.CLOUD_PATIENCE": "CLOUD_READY_TIMEOUT",
+    "converge.compute_nodes.PATIENCE": "UP_TIMEOUT",
+    "drill.server.cloud.PATIENCE": "STALL_TIMEOUT",
+    "node.agents.backing_disk.PATIENCE": "STALL_TIMEOUT",
+    "node.agents.galera_server.PATIENCE": "START_WAIT",
+    "node.agents.links.PATIENCE": "WATCHER_TIMEOUT",
+    "node.agents.ocf.Failed": "ActionFailed",
+    "node.agents.rabbitmq.PATIENCE": "START_WAIT",
+    "node.backups.changes.Part": "Segment",
+    "node.backups.final_copy.PATIENCE": "CUT_OFF_TIMEOUT",
+    "node.backups.schedule.PATIENCE": "STALL_TIMEOUT",
+    "node.backups.scheduled_images.PATIENCE": "TARGET_TIMEOUT",
+    "node.backups.scheduled_logs.PATIENCE": "TARGET_TIMEOUT",
+    "node.faults.impostor.PATIENCE": "HANDSHAKE_TIMEOUT",
+    "node.galera.arbitrator.PATIENCE": "SILENCE_TIMEOUT",
+    "node.galera.state.CLIENT_PATIENCE": "REQUEST_TIMEOUT",
+    "node.galera.state.PATIENCE": "ANSWER_TIMEOUT",
+    "node.patches.database_plugin.PATIENCE": "RETRY_FOR",
+    "node.patches.image_api.PATIENCE": "UPLOAD_STALL_TIMEOUT",
+    "operations.to_galera.PATIENCE": "STALL_TIMEOUT",
+    "proof.budget.Part": "Stage",
+    "proof.dependencies.tree.Part": "Component",
+    "services.messaging.PATIENCE": "START_WAIT",
+    "services.openstack.PATIENCE": "RETRY_FOR",
+    "steps.data.identity.PATIENCE": "TOKEN_TIMEOUT",
+    "steps.storage.volume_stores.PATIENCE": "REPORT_TIMEOUT",
+}
+"""Names that have changed within their module, by its present path."""
+_CHANGED = {f"quorate.{name}" for name in (*SPLIT, *(each.rpartition(".")[0] for each in RENAMED))}
+
+
+class WithOldNames(SourceFileLoader):
+    """Loads a module of `SPLIT` or `RENAMED`. Its own text has no old name, so the type checker refuses new uses."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        """Adds `__getattr__`, which Python calls for unknown names."""
+        path = module.__name__.removeprefix("quorate.")
+
+        def old(name: str) -> object:
+            if new := RENAMED.get(f"{path}.{name}"):
+                return getattr(module, new)
+            if path in SPLIT and not name.startswith("_"):
+                return getattr(importlib.import_module(f"quorate.{SPLIT[path]}"), name)
+            raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+
+        super().exec_module(module)
+        vars(module)["__getattr__"] = old
 
 
 class Finder(MetaPathFinder, InspectLoader):
@@ -241,7 +295,10 @@ class Finder(MetaPathFinder, InspectLoader):
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """Knows the names in `MOVED`, and no others."""
+        """Knows the names in the tables, and no others."""
+        if fullname in _CHANGED and (spec := PathFinder.find_spec(fullname, path)) and spec.origin:
+            spec.loader = WithOldNames(fullname, spec.origin)
+            return spec
         return spec_from_loader(fullname, self) if _new_name(fullname) else None
 
     def exec_module(self, module: ModuleType) -> None:
@@ -260,4 +317,4 @@ class Finder(MetaPathFinder, InspectLoader):
 
 def _new_name(fullname: str) -> str:
     package, _, old = fullname.partition(".")
-    return f"{package}.{MOVED[old]}" if old in MOVED else ""
+    return f"{package}.{MOVED[old]}" if package == "quorate" and old in MOVED else ""

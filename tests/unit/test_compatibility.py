@@ -8,7 +8,9 @@ import json
 import shutil
 import subprocess
 import sys
+from importlib.util import find_spec
 from pathlib import Path
+from pkgutil import resolve_name
 
 import pytest
 from typer.main import get_command
@@ -19,7 +21,7 @@ from quorate.credentials.secrets import Secrets
 from quorate.design import cib, work_out
 from quorate.drill.faults import FAULTS
 from quorate.drill.run import saved
-from quorate.moved import MOVED
+from quorate.moved import MOVED, RENAMED, Finder
 from quorate.proof.findings import all_rules
 from quorate.proof.services import Service
 
@@ -37,6 +39,30 @@ def test_every_module_can_be_imported_by_its_old_name():
 @pytest.mark.parametrize(("old", "new"), [each for each in MOVED.items() if ".patches." not in each[1]])
 def test_both_names_are_one_module(old, new):
     assert importlib.import_module(f"quorate.{old}") is importlib.import_module(f"quorate.{new}")
+
+
+def test_patches_are_found_by_their_old_names():
+    """To import them would need OpenStack."""
+    old = [f"quorate.{old}" for old, new in MOVED.items() if ".patches." in new]
+    assert all(find_spec(name).loader.get_code(name) for name in old)
+
+
+@pytest.mark.parametrize(("old", "new"), [each for each in RENAMED.items() if ".patches." not in each[0]])
+def test_both_names_are_one_object(old, new):
+    path, _, name = old.rpartition(".")
+    module = importlib.import_module(f"quorate.{path}")
+    assert getattr(module, name) is getattr(module, new)
+    assert not hasattr(module, "NOTHING")
+
+
+def test_names_are_found_in_the_module_that_they_have_left():
+    assert resolve_name("quorate.cli.site:Site") is resolve_name("quorate.site:Site")
+    assert resolve_name("quorate.services.database:UNIT") == "mariadb.service"
+    assert resolve_name("quorate.cli.backup_site:KEY") == "backup-key"
+
+
+def test_no_other_package_gets_an_old_name():
+    assert not Finder().find_spec("other.cli.ending", None)
 
 
 def test_a_moved_module_still_runs_as_a_program():

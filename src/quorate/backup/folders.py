@@ -11,7 +11,7 @@ from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any, TypeVar
 
-from quorate.backup.targets import INCOMPLETE, PATIENCE, PIECE, Stalled, Target, TargetFailed
+from quorate.backup.targets import INCOMPLETE, IO_TIMEOUT, PIECE, Stalled, Target, TargetFailed
 from quorate.node.backups.rclone import PARTIAL
 
 T = TypeVar("T")
@@ -22,7 +22,7 @@ class Folder(Target):
 
     folder: Path
 
-    def __init__(self, folder: Path, patience: float = PATIENCE) -> None:
+    def __init__(self, folder: Path, patience: float = IO_TIMEOUT) -> None:
         super().__init__(folder, patience)
 
     async def names(self, path: str) -> list[str]:

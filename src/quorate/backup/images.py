@@ -30,7 +30,7 @@ from quorate.hosts.streams import stream
 from quorate.node.backups.images import LIST, LONGEST_BACKUP, SCHEDULED_LIST, SUFFIX, file_name, newest
 from quorate.progress import Say
 
-PATIENCE = 600.0
+STALL_TIMEOUT = 600.0
 """Seconds without progress on the node."""
 
 
@@ -87,7 +87,7 @@ async def find(hosts: Hosts, names: Sequence[str], mount: str) -> Store:
         if store:
             return store
     raise HostError(
-        "the images can't be reached: their file system isn't mounted on any host that answers",
+        "the images can't be reached: their file system isn't mounted on any reachable host",
         where=", ".join(names),
         todo="`quorate status` shows the reason. Then run the same command again.",
     )
@@ -172,7 +172,7 @@ async def restore(store: Store, target: Target, cluster: str, name: str, image: 
     file = Handover(key, own)
     damaged = Unusable("this image is missing or damaged", where=str(target.folder / path), means="It wasn't restored.")
     hash_ = hashlib.sha256()
-    async with stream(store.host, node.program("backups/images"), request, PATIENCE) as running:
+    async with stream(store.host, node.program("backups/images"), request, STALL_TIMEOUT) as running:
         last = b""
         try:
             # The last piece is sent only if the checksum is right. Without it, the node discards the image.
@@ -200,7 +200,7 @@ async def _copy(store: Store, target: Target, cluster: str, name: str, time: int
     try:
         async with (
             target.writing(path) as file,
-            stream(store.host, node.program("backups/images"), request, PATIENCE) as running,
+            stream(store.host, node.program("backups/images"), request, STALL_TIMEOUT) as running,
         ):
             while piece := await running.read():
                 await file.write(piece)

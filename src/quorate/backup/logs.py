@@ -26,12 +26,12 @@ from quorate import node
 from quorate.backup.catalogue import Backup, moment
 from quorate.backup.failures import explained
 from quorate.backup.signed import ANOTHER, Unusable, seal, unseal
-from quorate.backup.targets import PATIENCE, Target
+from quorate.backup.targets import IO_TIMEOUT, Target
 from quorate.credentials import age
 from quorate.errors import HostError
 from quorate.hosts.ssh import Host
 from quorate.hosts.streams import stream
-from quorate.node.backups.changes import INDEX, Log, Part, Position, missing, plain, since
+from quorate.node.backups.changes import INDEX, Log, Position, Segment, missing, plain, since
 from quorate.node.backups.rclone import PARTIAL
 
 PROGRAM = node.program("backups/logs")
@@ -85,7 +85,7 @@ class Running:
 class Copied:
     """The changes after a backup that are in the target."""
 
-    parts: tuple[Part, ...]
+    parts: tuple[Segment, ...]
     time: float
     """All commits until then are in the backup and these parts."""
 
@@ -144,7 +144,7 @@ async def copied(target: Target, backup: Backup, key: bytes) -> Copied:
             continue
         if content.get("backup", backup.name) != backup.name:
             raise Unusable("this list of changes belongs to another backup", where=where, todo=ANOTHER)
-        return Copied(tuple(Part(**each) for each in content["parts"]), content["time"])
+        return Copied(tuple(Segment(**each) for each in content["parts"]), content["time"])
     return Copied((), backup.time)
 
 
@@ -158,7 +158,7 @@ async def copy(servers: Sequence[Running], target: Target, backup: Backup, key: 
     known = before.time if server.has_marks else None
     if (found := missing(before.parts, last, server.logs, server.time, known)) is None:
         raise Gap(
-            f"the changes since {moment(before.time)} aren't in the binary logs, or no longer",
+            f"the changes since {moment(before.time)} are missing in the binary logs",
             where=", ".join(each.host.name for each in servers),
             means="They can't be restored to any second.",
             todo="Run `quorate backup`. Later changes follow that backup.",
@@ -174,7 +174,7 @@ async def copy(servers: Sequence[Running], target: Target, backup: Backup, key: 
                 size += len(piece)
         end = await server.position(log.log, log.end)
         mark = end.mark if end else ""
-        parts.append(Part(name, log.log, log.created, start, log.end, size, hash_.hexdigest(), until, mark))
+        parts.append(Segment(name, log.log, log.created, start, log.end, size, hash_.hexdigest(), until, mark))
     copied_ = Copied(tuple(parts), server.time)
     await _write(target, backup, copied_, key)
     return copied_
@@ -189,7 +189,7 @@ async def _write(target: Target, backup: Backup, copied: Copied, key: bytes) -> 
 
 async def read(server: Running, log: Log, start: int, key: bytes) -> AsyncGenerator[bytes, None]:
     """A log from `start` on, compressed and encrypted. Raises HostError."""
-    request = {"do": "read", "folder": server.folder, "key": age.public(key), "patience": PATIENCE * 1.5}
+    request = {"do": "read", "folder": server.folder, "key": age.public(key), "patience": IO_TIMEOUT * 1.5}
     size, hash_ = 0, hashlib.sha256()
     async with stream(server.host, PROGRAM, {**request, **dataclasses.asdict(log), "start": start}, STALLED) as source:
         while piece := await source.read():
@@ -199,4 +199,6 @@ async def read(server: Running, log: Log, start: int, key: bytes) -> AsyncGenera
         with explained(server.host):
             answer = await source.finish()
     if (answer["size"], answer["sha256"]) != (size, hash_.hexdigest()):
-        raise HostError(f"{log.log} was damaged on its way", where=server.host.name, todo="Run the same command again.")
+        raise HostError(
+            f"{log.log} was damaged in transfer", where=server.host.name, todo="Run the same command again."
+        )

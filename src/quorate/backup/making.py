@@ -6,14 +6,14 @@ from quorate import node
 from quorate.backup import logs
 from quorate.backup.catalogue import DATA, DESCRIPTION, Backup, Unusable, describe, latest, new_name
 from quorate.backup.failures import explained
-from quorate.backup.targets import PATIENCE, Target
+from quorate.backup.targets import IO_TIMEOUT, Target
 from quorate.credentials import age
 from quorate.errors import HostError
 from quorate.hosts.ssh import Host
 from quorate.hosts.streams import stream
 from quorate.progress import Say
 
-SOURCE_PATIENCE = 3600.0
+SOURCE_TIMEOUT = 3600.0
 """Seconds without data from the database. It may wait for a long statement, or count rows."""
 
 
@@ -24,11 +24,11 @@ async def make(host: Host, socket: str, target: Target, cluster: str, key: bytes
     """
     installations, name = await logs.enrol(host, socket), new_name()
     # The program on the node waits longer than this side, which knows the reason.
-    request = {"socket": socket, "key": age.public(key), "patience": PATIENCE * 1.5}
+    request = {"socket": socket, "key": age.public(key), "patience": IO_TIMEOUT * 1.5}
     size, hash_, shown = 0, hashlib.sha256(), 1
     async with (
         target.writing(f"{cluster}/{name}/{DATA}") as file,
-        stream(host, node.program("backups/backup"), request, SOURCE_PATIENCE) as running,
+        stream(host, node.program("backups/backup"), request, SOURCE_TIMEOUT) as running,
     ):
         while piece := await running.read():
             await file.write(piece)
@@ -40,7 +40,7 @@ async def make(host: Host, socket: str, target: Target, cluster: str, key: bytes
         with explained(host):
             answer = await running.finish()
         if (answer["size"], answer["sha256"]) != (size, hash_.hexdigest()):
-            raise HostError("the backup was damaged on its way", where=host.name, todo="Run the same command again.")
+            raise HostError("the backup was damaged in transfer", where=host.name, todo="Run the same command again.")
     position = answer.pop("position")
     server = await logs.running(host, socket) if position else None
     last = await server.position(*position) if server else None

@@ -14,7 +14,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from pathlib import Path
 from typing import TypeVar
 
-from quorate.backup.targets import INCOMPLETE, PATIENCE, PIECE, Stalled, Target, TargetFailed, Url, Writer
+from quorate.backup.targets import INCOMPLETE, IO_TIMEOUT, PIECE, Stalled, Target, TargetFailed, Url, Writer
 from quorate.errors import InputError
 from quorate.node.backups import rclone
 
@@ -41,7 +41,7 @@ class Remote(Target):
         *,
         is_atomic: bool,
         hint: Hint = lambda reason: "",
-        patience: float = PATIENCE,
+        patience: float = IO_TIMEOUT,
     ) -> None:
         super().__init__(folder, patience)
         self.root, self.environment, self.is_atomic, self.hint = root, environment, is_atomic, hint
@@ -84,7 +84,7 @@ class Remote(Target):
                 yield writer
                 await finish()
             if (size := await self.size(first)) != writer.size:
-                raise self._failed(f"it has stored {size} of {writer.size} bytes")
+                raise self._failed(f"the target has stored {size} of {writer.size} bytes")
             if not self.is_atomic:
                 await self._do("moveto", self._at(first), self._at(path))
         except BaseException as error:

@@ -21,7 +21,7 @@ from quorate.credentials import age
 from quorate.credentials.handover import Handover
 from quorate.errors import HostError
 from quorate.hosts.streams import stream
-from quorate.node.backups.changes import Log, Part, Position, spans
+from quorate.node.backups.changes import Log, Position, Segment, spans
 from quorate.progress import Progress, Say
 
 PROGRAM = node.program("backups/replay")
@@ -144,7 +144,7 @@ def _of_server(server: Running, log: Log, start: int, key: bytes) -> Step:
     return Step(log.log, lambda: logs.read(server, log, start, key))
 
 
-def _of_target(target: Target, backup: Backup, part: Part) -> Step:
+def _of_target(target: Target, backup: Backup, part: Segment) -> Step:
     async def read() -> AsyncGenerator[bytes, None]:
         path, hash_ = f"{backup.path}/{part.name}", hashlib.sha256()
         with contextlib.suppress(FileNotFoundError):

@@ -41,7 +41,9 @@ def parse(written: Iterable[str]) -> list[Table]:
         database, _, table = each.partition(".")
         if not database or not table:
             raise InputError(
-                f"`{each}` isn't a table of a database", where="--table", todo="Write both names: `keystone.user`."
+                f"`{each}` doesn't have the form DATABASE.TABLE",
+                where="--table",
+                todo="Write both names: `keystone.user`.",
             )
         found.append((database, table))
     return list(dict.fromkeys(found))

@@ -11,7 +11,7 @@ from typing import Protocol
 
 from quorate.errors import QuorateError
 
-PATIENCE = 60.0
+IO_TIMEOUT = 60.0
 """Seconds for one read or write. A target that hangs must not hold up the database."""
 PIECE = 1 << 20
 INCOMPLETE = "A backup that was being made is incomplete and doesn't count. Earlier ones are unchanged."
@@ -46,7 +46,7 @@ class Writer(Protocol):
 class Target(abc.ABC):
     """A folder somewhere. Paths are relative to it."""
 
-    def __init__(self, folder: Path | Url, patience: float = PATIENCE) -> None:
+    def __init__(self, folder: Path | Url, patience: float = IO_TIMEOUT) -> None:
         self.folder, self.patience = folder, patience
 
     @abc.abstractmethod

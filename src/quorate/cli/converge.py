@@ -29,7 +29,7 @@ from quorate.steps.storage import volume_stores
 from quorate.steps.storage.ceph_access import ceph_steps
 from quorate.steps.storage.stores import store_steps
 
-PATIENCE = 180.0
+SETTLE_TIMEOUT = 180.0
 """Seconds for changed services to start and for temporary failures to end, before the wait for "ready" begins."""
 
 
@@ -146,7 +146,7 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
 async def _until_ready(hosts: Hosts, site: Site, say: Say, *, after_changes: bool) -> State:
     async with failed_starts.watched(site.design, hosts, say):
         if after_changes:  # for example a broker that was slow to find its peers
-            settled = await settle(hosts, site.design, say, PATIENCE, despite_maintenance=True)
+            settled = await settle(hosts, site.design, say, SETTLE_TIMEOUT, despite_maintenance=True)
             for failure in settled.failures:
                 say(f"failed temporarily, now recovered: {failure}")
         return await wait_until_ready(hosts, site.design, say, despite_maintenance=True)

@@ -22,7 +22,7 @@ from quorate.services.identity import ADMIN_SECRET
 from quorate.site import DEFAULT_FILE, Site
 
 FAULT, TARGET = "power-loss", "active:database"
-CLOUD_PATIENCE = 900.0
+CLOUD_READY_TIMEOUT = 900.0
 """Seconds until a cluster with all services is ready again. In the lab, its nodes share a few processors."""
 
 
@@ -55,7 +55,7 @@ def demo(
         server = first_server.create(site, system)
         probe = block_storage.NAME if server.has_volume else compute.NAME
         # A comparison of the replicas would take many minutes, and doesn't concern the server's users.
-        options = Options(probe=(probe,), thorough=False, patience=CLOUD_PATIENCE)
+        options = Options(probe=(probe,), thorough=False, patience=CLOUD_READY_TIMEOUT)
     verdicts = drill.run_drills(site, FAULT, TARGET, options=options)
     console = Console(highlight=False, soft_wrap=True)
     if server:

@@ -124,7 +124,7 @@ class _OfGalera:
     async def keep(self, node: str, say: Say) -> None:
         copies = await self._examine()
         if self.shown is None or [*copies.consequences(node)] != [*self.shown.consequences(node)]:
-            raise Refused("the nodes have changed since the question", todo="Run the same command again.")
+            raise Refused("the nodes have changed since the choices were shown", todo="Run the same command again.")
         async with self.site.hosts() as hosts:
             await (await hosts.host(node)).run("touch", *copies.declarations())
             await _until_active(hosts, self.site, self.service.name, node, say, lambda _: True)
@@ -151,7 +151,7 @@ class _OfOvn:
 
     async def keep(self, node: str, say: Say) -> None:
         if (copies := await self._examine()) != self.shown:
-            raise Refused("the nodes have changed since the question", todo="Run the same command again.")
+            raise Refused("the nodes have changed since the choices were shown", todo="Run the same command again.")
         async with self.site.hosts() as hosts:
             await ovn_recovery.keep(hosts, self.site.design, copies, node, say)
 
@@ -230,7 +230,7 @@ def _copies(site: Site, service: str, node: str | None) -> _Copies:
             known[name] = _OfBrokers(site), each.hosts
     if service not in known:
         todo = f"name one of: {', '.join(known)}" if known else "no service of this cluster has one"
-        raise InputError(f"`{service}` is no service with replicated data", where=str(site.path), todo=todo)
+        raise InputError(f"`{service}` isn't a service with replicated data", where=str(site.path), todo=todo)
     copies, nodes = known[service]
     if node is not None and node not in nodes:
         todo = f"name one of: {', '.join(nodes)}"

@@ -94,7 +94,7 @@ def compare(
     differences = comparing.compare(_found([before]).reports, _found([after]).reports)
     if all(each.change is Change.NOT_COMPARED for each in differences):
         raise InputError(
-            "the two have no drill in common",
+            "the two sets of reports have no drill in common",
             where=f"{before}, {after}",
             todo="Only drills with the same fault and the same --on can be compared.",
         )

@@ -42,7 +42,7 @@ from quorate.steps.storage.stores import store_steps
 
 UP, DOWN, UNREGISTERED, UNKNOWN = "up", "down", "not registered", "unknown"
 """The states of a compute node according to Nova. The last one means that no database answers."""
-PATIENCE = 180.0
+UP_TIMEOUT = 180.0
 """Seconds until Nova counts a started nova-compute as up. On a lab node, libvirt alone takes half a minute to start."""
 REGISTER_TIMEOUT = 300.0
 
@@ -193,7 +193,7 @@ class ComputeNodes:
 
         if not await missing():
             return
-        await until(are_up, PATIENCE, every=2)
+        await until(are_up, UP_TIMEOUT, every=2)
         view = await _lists(self._hosts, step)
         if why := step.differs(view):
             try:

@@ -62,7 +62,7 @@ COPIED = f"{galera.DATA}/{final_copy.SUBFOLDER}/{final_copy.POSITION}"
 """Exists if the copy is complete, and hasn't been moved to its place."""
 LOCK = "/run/quorate-final-copy.lock"
 PROGRAM = node.program("backups/final_copy")
-PATIENCE = 3600.0
+STALL_TIMEOUT = 3600.0
 """Seconds without progress after which the copy has failed."""
 STOP_TIMEOUT = 180.0
 SPARE = 1.1
@@ -149,7 +149,7 @@ class MoveDatabase:
         host = await databases.wait_for_server(hosts, servers, say)
         size = await _require_space(host, [await hosts.host(name) for name in servers])
         try:
-            async with stream(host, PROGRAM, _request("copy"), PATIENCE) as copying:
+            async with stream(host, PROGRAM, _request("copy"), STALL_TIMEOUT) as copying:
                 await _reach(final_copy.READY, copying, size, say)
                 say("all but the latest changes are copied. Clients are cut off from here")
                 await _stop(host, mariadb.ADDRESS)
@@ -195,7 +195,7 @@ async def _look(hosts: Hosts, design: Design) -> dict[str, HostState]:
 
 async def _run(do: str, hosts: Hosts, name: str) -> None:
     """Runs an action of `final_copy` that needs nothing but its request."""
-    async with stream(await hosts.host(name), PROGRAM, _request(do), PATIENCE) as running:
+    async with stream(await hosts.host(name), PROGRAM, _request(do), STALL_TIMEOUT) as running:
         await running.finish()
 
 

@@ -55,7 +55,7 @@ _STARTS = {
 
 
 @dataclass(frozen=True)
-class Part:
+class Stage:
     """One step of an outage, in seconds. `limit` is its maximum, if it has a time-out."""
 
     name: str
@@ -71,9 +71,9 @@ class Budget:
     service: str
     failure: str
     """`node`, `process`, `link` or `disk` (a disk that hangs)."""
-    parts: tuple[Part, ...]
+    parts: tuple[Stage, ...]
     objective: float | None
-    move: tuple[Part, ...] = ()
+    move: tuple[Stage, ...] = ()
     """The last of the parts, if the service leaves a running node: its stops and starts."""
     moves_after: frozenset[str] = frozenset()
     """Resources that must have started before this move begins, if they move, too."""
@@ -139,7 +139,7 @@ def with_dependencies(own: Iterable[Budget], services: Iterable[Service]) -> tup
         longest = max((known[key] for key in beneath if key in known), key=lambda other: other.expected, default=each)
         if longest.expected > each.expected:
             what = f"recovery of {longest.service}, on which it depends"
-            part = Part(what, longest.expected, f"the time budget of {longest.service}", longest.worst)
+            part = Stage(what, longest.expected, f"the time budget of {longest.service}", longest.worst)
             each = dataclasses.replace(each, parts=(part,))
         found.append(each)
     return tuple(found)
@@ -153,7 +153,7 @@ def _in_turn(budget: Budget, all_budgets: Iterable[Budget], services: Iterable[S
         return budget
     last = max(before, key=lambda each: each.expected)
     what = f"recovery of {last.service}, which moves first"
-    part = Part(what, last.expected, f"the time budget of {last.service}", last.worst)
+    part = Stage(what, last.expected, f"the time budget of {last.service}", last.worst)
     return dataclasses.replace(budget, parts=(part, *budget.move))
 
 
@@ -167,22 +167,22 @@ def _moves_after(pacemaker: Pacemaker, service: Service) -> frozenset[str]:
     ).difference(service.primitives)
 
 
-def _detection(evidence: Evidence) -> Iterator[Part]:
+def _detection(evidence: Evidence) -> Iterator[Stage]:
     conf = evidence.corosync
     if conf is None:
         default = COROSYNC_2_DEFAULT if evidence.pacemaker and evidence.pacemaker.is_before_2 else COROSYNC_DEFAULT
         token = default + 0.65 * max(len(evidence.nodes) - 2, 0)
         source = f"Corosync's default for {len(evidence.nodes)} nodes, without corosync.conf"
-        yield Part("token time-out", token, source)
-        yield Part("consensus time-out", 1.2 * token, source)
+        yield Stage("token time-out", token, source)
+        yield Stage("consensus time-out", 1.2 * token, source)
         return
     token_source = "corosync.conf, token" if conf.totem.number("token", 0) else "corosync.conf, token by default"
     consensus = "consensus" if conf.totem.get("consensus") else "consensus by default, 1.2 times token"
-    yield Part("token time-out", conf.token, token_source, conf.token)
-    yield Part("consensus time-out", conf.consensus, f"corosync.conf, {consensus}", conf.consensus)
+    yield Stage("token time-out", conf.token, token_source, conf.token)
+    yield Stage("consensus time-out", conf.consensus, f"corosync.conf, {consensus}", conf.consensus)
 
 
-def _fencing(pacemaker: Pacemaker, evidence: Evidence) -> Iterator[Part]:
+def _fencing(pacemaker: Pacemaker, evidence: Evidence) -> Iterator[Stage]:
     if not fencing_enabled(pacemaker):
         return
     general = seconds(pacemaker.property("stonith-timeout")) or 60.0
@@ -191,14 +191,14 @@ def _fencing(pacemaker: Pacemaker, evidence: Evidence) -> Iterator[Part]:
         for device in devices(pacemaker)
     ]
     if watchdog := watchdog_wait(pacemaker, evidence):
-        yield Part("watchdog time-out", watchdog, "delay, stonith-watchdog-timeout", watchdog)
+        yield Stage("watchdog time-out", watchdog, "delay, stonith-watchdog-timeout", watchdog)
     elif any(uses_shared_disk(device) for device in devices(pacemaker)):
-        yield Part("SBD message time-out (msgwait)", MSGWAIT, MSGWAIT_SOURCE, max(limits, default=general))
+        yield Stage("SBD message time-out (msgwait)", MSGWAIT, MSGWAIT_SOURCE, max(limits, default=general))
     else:
-        yield Part("fencing", FENCING, DRILLS, max(limits, default=general))
+        yield Stage("fencing", FENCING, DRILLS, max(limits, default=general))
     expected, longest = _delay(pacemaker)
     if longest:
-        yield Part("fencing delay", expected, "delay, of the fence devices or priority-fencing-delay", longest)
+        yield Stage("fencing delay", expected, "delay, of the fence devices or priority-fencing-delay", longest)
 
 
 def _delay(pacemaker: Pacemaker) -> tuple[float, float]:
@@ -215,7 +215,7 @@ def _delay(pacemaker: Pacemaker) -> tuple[float, float]:
     return max([always, *expected]), max([always, *least, *most])
 
 
-def _starting(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
+def _starting(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     """The resources that start one after the other."""
     addresses = {primitive.id for primitive, _ in floating(pacemaker)}
     for id_ in _waited_for(pacemaker, service):
@@ -223,15 +223,15 @@ def _starting(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
         clone = pacemaker.clone_of(id_)
         if clone and clone.promotable:
             figure = (_PROMOTE[agent], DRILLS) if agent in _PROMOTE else (START, ASSUMED)
-            yield Part(f"promotion of {id_}", *figure, limit=_limit(pacemaker, id_, "promote"))
+            yield Stage(f"promotion of {id_}", *figure, limit=_limit(pacemaker, id_, "promote"))
         elif agent in _MOUNT:
-            yield Part(f"mount of {id_}", _MOUNT[agent], DRILLS, _limit(pacemaker, id_, "start"))
+            yield Stage(f"mount of {id_}", _MOUNT[agent], DRILLS, _limit(pacemaker, id_, "start"))
         else:
             figure = _STARTS.get(agent, (ADDRESS if id_ in addresses else START, ASSUMED))
-            yield Part(f"start of {id_}", *figure, limit=_limit(pacemaker, id_, "start"))
+            yield Stage(f"start of {id_}", *figure, limit=_limit(pacemaker, id_, "start"))
 
 
-def _link(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
+def _link(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     """From the loss of a monitored link until the service begins to stop. No node is fenced."""
     watchers = [each for each in pacemaker.primitives.values() if each.agent == "ocf:quorate:links"]
     moving = [id_ for id_ in service.primitives if _moves(pacemaker, id_)]
@@ -239,13 +239,13 @@ def _link(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
     if not watchers or not any({id_, pacemaker.top(id_)} & ruled for id_ in moving):
         return
     watcher = watchers[0]
-    yield Part("interval of the link monitor", INTERVAL, "ocf:quorate:links", INTERVAL)
-    yield Part("time-out of the link monitor", SILENCE, "ocf:quorate:links", SILENCE)
+    yield Stage("interval of the link monitor", INTERVAL, "ocf:quorate:links", INTERVAL)
+    yield Stage("time-out of the link monitor", SILENCE, "ocf:quorate:links", SILENCE)
     dampening = seconds(value(watcher.parameters, "dampening")) or float(DAMPENING)
-    yield Part("dampening of the link monitors", dampening, "delay, the parameter dampening", dampening)
+    yield Stage("dampening of the link monitors", dampening, "delay, the parameter dampening", dampening)
 
 
-def _disk(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
+def _disk(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     """From the first request that a hanging disk doesn't complete until the node is fenced."""
     own = {pacemaker.top(id_) for id_ in service.primitives}
     beside = {each.resource for each in pacemaker.colocations if each.other in own}
@@ -253,23 +253,23 @@ def _disk(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
         limit = seconds(value(agent.parameters, "patience"))
         if agent.agent == "ocf:quorate:backing-disk" and agent.id in beside and limit:
             interval = min((each.interval for each in monitors(agent)), default=0.0)
-            yield Part("limit for a disk without progress", limit, "delay, the parameter patience", limit)
-            yield Part(f"monitor interval of {agent.id}", interval, "monitor, interval", interval)
+            yield Stage("limit for a disk without progress", limit, "delay, the parameter patience", limit)
+            yield Stage(f"monitor interval of {agent.id}", interval, "monitor, interval", interval)
 
 
-def _stopping(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
+def _stopping(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     """The resources that stop one after the other on a running node."""
     for id_ in reversed(_waited_for(pacemaker, service)):
         agent = pacemaker.primitives[id_].agent
         clone = pacemaker.clone_of(id_)
         if clone and clone.promotable:
             figure = (_DEMOTE[agent], SWITCHES) if agent in _DEMOTE else (STOP, ASSUMED)
-            yield Part(f"demotion of {id_}", *figure, limit=_limit(pacemaker, id_, "demote"))
+            yield Stage(f"demotion of {id_}", *figure, limit=_limit(pacemaker, id_, "demote"))
         elif agent in _UNMOUNT:
-            yield Part(f"unmount of {id_}", _UNMOUNT[agent], SWITCHES, _limit(pacemaker, id_, "stop"))
+            yield Stage(f"unmount of {id_}", _UNMOUNT[agent], SWITCHES, _limit(pacemaker, id_, "stop"))
         else:
             figure = (MARIADB_STOPS, SWITCHES) if agent in _SERVERS else (STOP, ASSUMED)
-            yield Part(f"stop of {id_}", *figure, limit=_limit(pacemaker, id_, "stop"))
+            yield Stage(f"stop of {id_}", *figure, limit=_limit(pacemaker, id_, "stop"))
 
 
 def _ruled(pacemaker: Pacemaker) -> set[str]:
@@ -301,7 +301,7 @@ def _limit(pacemaker: Pacemaker, id_: str, name: str) -> float:
     return pacemaker.timeout(operation) if operation else general
 
 
-def _balancer(evidence: Evidence, service: Service, before: float) -> Iterator[Part]:
+def _balancer(evidence: Evidence, service: Service, before: float) -> Iterator[Stage]:
     """How long a load balancer still sends requests to a lost server after the failover (`before`)."""
     for host, path in ((host, path) for host in evidence.hosts.values() for path in HAPROXY):
         file = host.files.get(path)
@@ -312,7 +312,7 @@ def _balancer(evidence: Evidence, service: Service, before: float) -> Iterator[P
         ):
             delay = balancer_delay(file.text, has_requests=True)
             if delay > before:
-                yield Part(
+                yield Stage(
                     BALANCER,
                     delay - before,
                     f"{path}: inter, fall",
@@ -349,7 +349,7 @@ def _is_active_on_one_node(pacemaker: Pacemaker, service: Service) -> bool:
     return any(_moves(pacemaker, id_) for id_ in service.primitives if id_ not in addresses)
 
 
-def _process(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
+def _process(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     """The restart of the server process, which is the last resource that starts. Nothing if no monitor detects it."""
     alone = _is_active_on_one_node(pacemaker, service)
     whole = [each for each in service.primitives if alone or _moves(pacemaker, each)]
@@ -364,8 +364,8 @@ def _process(pacemaker: Pacemaker, service: Service) -> Iterator[Part]:
         return
     monitor = min(fitting, key=lambda each: each.interval)
     most = monitor.interval + pacemaker.timeout(monitor)
-    yield Part(f"monitor interval of {id_}", monitor.interval, "monitor, interval", most)
+    yield Stage(f"monitor interval of {id_}", monitor.interval, "monitor, interval", most)
     stop = _limit(pacemaker, id_, "stop")
-    yield Part(f"stop of {id_}", STOP, ASSUMED, stop)
+    yield Stage(f"stop of {id_}", STOP, ASSUMED, stop)
     start = _STARTS.get(pacemaker.primitives[id_].agent, (START, ASSUMED))
-    yield Part(f"start of {id_}", *start, limit=_limit(pacemaker, id_, "start"))
+    yield Stage(f"start of {id_}", *start, limit=_limit(pacemaker, id_, "start"))

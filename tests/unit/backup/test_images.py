@@ -161,7 +161,7 @@ def test_images_that_are_not_mounted(sshd: Sshd, folder: Path, target: Target, k
         async with Hosts([Endpoint("node", "node")], sshd.configure()) as hosts:
             await images.find(hosts, ["node"], str(folder.parent))
 
-    with pytest.raises(HostError, match="isn't mounted on any host"):
+    with pytest.raises(HostError, match="isn't mounted on any reachable host"):
         asyncio.run(search())
     with pytest.raises(Unusable):
         (target.folder / "lab/1").mkdir(parents=True)

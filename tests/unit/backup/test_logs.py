@@ -71,7 +71,7 @@ def test_a_gap_in_the_logs_is_a_failure(sshd: Sshd, server: Server, target: Targ
     made = asyncio.run(backed_up(sshd, server, target, key))
     server.ask("FLUSH BINARY LOGS")
     server.ask("PURGE BINARY LOGS TO 'binlog.000002'")
-    with pytest.raises(Gap, match="aren't in the binary logs, or no longer"):
+    with pytest.raises(Gap, match="are missing in the binary logs"):
         asyncio.run(copied(sshd, server, target, made, key))
     made = asyncio.run(backed_up(sshd, server, target, key))  # goes on in spite of it
     assert made.position

@@ -23,7 +23,7 @@ from quorate.backup.opening import open_target
 from quorate.backup.remotes import Remote
 from quorate.backup.signed import Unusable
 from quorate.backup.targets import Target
-from quorate.node.backups.changes import Log, Part, Position, missing
+from quorate.node.backups.changes import Log, Position, Segment, missing
 from quorate.services.blocks.backup_schedule import LOGS_RESULT
 from quorate.site import Site
 
@@ -32,20 +32,20 @@ __all__ = ["s3", "site"]
 KEY = "backup-key"
 
 
-PATIENCE = 900
+TARGET_TIMEOUT = 900
 """Seconds, for a busy machine."""
 
 
-def node_of(folder: Path, site: Site, server: Server, patience: float = PATIENCE) -> Node:
+def node_of(folder: Path, site: Site, server: Server, patience: float = TARGET_TIMEOUT) -> Node:
     node = Node(folder, site, server.socket)
     node.set(cluster="lab")
-    patch(node, "scheduled_logs", "PATIENCE = 60", f"PATIENCE = {patience}")
+    patch(node, "scheduled_logs", "TARGET_TIMEOUT = 60", f"TARGET_TIMEOUT = {patience}")
     return node
 
 
 def target_of(site: Site) -> Target:
     target = open_target(site)
-    target.patience = PATIENCE
+    target.patience = TARGET_TIMEOUT
     return target
 
 
@@ -191,8 +191,8 @@ def test_changes_in_s3(tmp_path: Path, s3: str, server: Server) -> None:
 def test_many_parts_of_a_log_become_one() -> None:
     """Only those of the last log, and only once."""
 
-    def part(log: int, start: int, end: int) -> Part:
-        return Part("", f"binlog.{log}", log, start, end, 1, "", 0)
+    def part(log: int, start: int, end: int) -> Segment:
+        return Segment("", f"binlog.{log}", log, start, end, 1, "", 0)
 
     old = [part(1, 50, 99), *(part(2, start, start + 1) for start in range(60))]
     server = [Log("binlog.1", 1, 99), Log("binlog.2", 2, 60), Log("binlog.3", 3, 7)]

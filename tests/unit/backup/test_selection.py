@@ -29,7 +29,7 @@ def test_only_databases_of_the_backup_that_can_be_exchanged() -> None:
 
 @pytest.mark.parametrize("written", ["keystone", "keystone.", ".user", "", "."])
 def test_a_table_needs_its_database(written: str) -> None:
-    with pytest.raises(InputError, match="isn't a table of a database"):
+    with pytest.raises(InputError, match="doesn't have the form"):
         selection.parse([written])
 
 

@@ -104,7 +104,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     world = World()
     monkeypatch.setattr(compute_nodes, "inspect_host", world.inspect_host)
     monkeypatch.setattr(compute_nodes, "inspect_hosts", world.inspect_hosts)
-    monkeypatch.setattr(compute_nodes, "PATIENCE", 0.1)
+    monkeypatch.setattr(compute_nodes, "UP_TIMEOUT", 0.1)
     return world
 
 

@@ -177,7 +177,7 @@ def test_a_volume_of_an_interrupted_build_does_not_block_the_next_run(
     create: Callable[[], FirstServer], objects: Objects, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     made = create()
-    monkeypatch.setattr(cloud, "PATIENCE", 1.0)
+    monkeypatch.setattr(cloud, "STALL_TIMEOUT", 1.0)
     (volume,) = objects.by_kind["volume"].values()
     volume["status"] = "attaching"
     assert create() == made

@@ -41,7 +41,7 @@ def unit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 def agent(unit: Path) -> Agent:
     given = {"socket": "/proc/self/cwd/socket", "answer_timeout": "1", "leaving": str(unit / "leaving")}
     patient = installed(unit, "galera_server", **{f"OCF_RESKEY_{name}": value for name, value in given.items()})
-    patient.path.write_text(patient.path.read_text().replace("PATIENCE = 10", "PATIENCE = 1"))
+    patient.path.write_text(patient.path.read_text().replace("START_WAIT = 10", "START_WAIT = 1"))
     return patient
 
 

@@ -53,7 +53,9 @@ class Members:
     @contextlib.contextmanager
     def arbitrator(self, patience: int = 60) -> Iterator[None]:
         program = self.folder / "galera-arbitrator"
-        program.write_text(source("galera/arbitrator").replace("PATIENCE = 15.0", f"PATIENCE = {patience}"))
+        program.write_text(
+            source("galera/arbitrator").replace("SILENCE_TIMEOUT = 15.0", f"SILENCE_TIMEOUT = {patience}")
+        )
         servers = f"gcomm://127.0.0.1:{self.ports['a']},127.0.0.1:{self.ports['b']}"
         place = f"127.0.0.1:{self.ports['arbitrator']}"
         garbd = galera_members.command("c", "lab", servers, place, str(self.certificate), SECONDS)

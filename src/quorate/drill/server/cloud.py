@@ -22,7 +22,7 @@ Object = dict[str, Any]
 
 TIMEOUT = 90.0
 """Seconds for an answer: longer than any service works on a request."""
-PATIENCE = 900.0
+STALL_TIMEOUT = 900.0
 """Seconds without any progress until a request, or a wait, is given up."""
 PAUSE = 3.0
 """Seconds between two attempts, and between two looks at an object that changes."""
@@ -63,7 +63,7 @@ class Cloud:
         Raises:
             Failed: the service rejected it, or had trouble for too long.
         """
-        given_up = time.monotonic() + PATIENCE
+        given_up = time.monotonic() + STALL_TIMEOUT
         while True:
             try:
                 return await self.once(service, method, path, *expected, **more)
@@ -86,7 +86,7 @@ class Cloud:
             Failed: the service rejected the request, or had trouble for too long.
         """
         values = {name: wanted[name] for name in like}
-        given_up = time.monotonic() + PATIENCE
+        given_up = time.monotonic() + STALL_TIMEOUT
         while True:
             if found := await self.find(service, path, kind, **values):
                 return found
@@ -122,7 +122,7 @@ class Cloud:
         It waits as long as the object changes. Raises HostError if it doesn't for a long time.
         """
         last: tuple[Any, ...] = ()
-        patience = Patience(PATIENCE)
+        patience = Patience(STALL_TIMEOUT)
         while True:
             try:
                 found = dict((await self.ask(service, "GET", path, 200))[kind])
@@ -139,7 +139,7 @@ class Cloud:
                 return found
             if patience.is_over:
                 raise HostError(
-                    f"the {kind} has been {found['status']} for {PATIENCE / 60:.0f} minutes",
+                    f"the {kind} has been {found['status']} for {STALL_TIMEOUT / 60:.0f} minutes",
                     where=service,
                     todo="Look into the journal of the service. Then run the same command again.",
                 )

@@ -15,7 +15,7 @@ from typing import Any
 import httpx
 
 from quorate.drill.probes.rest import Failed
-from quorate.drill.server.cloud import CONFLICT, PATIENCE, Cloud, Object
+from quorate.drill.server.cloud import CONFLICT, STALL_TIMEOUT, Cloud, Object
 from quorate.errors import HostError
 from quorate.hosts.waiting import Patience
 
@@ -253,7 +253,7 @@ async def _delete(cloud: Cloud, service: str, path: str, kind: str) -> None:
 
 async def _answer(cloud: Cloud, server: str, address: str) -> None:
     """Waits until the server answers its users, while its console shows progress."""
-    patience, looked = Patience(PATIENCE), time.monotonic()
+    patience, looked = Patience(STALL_TIMEOUT), time.monotonic()
     async with httpx.AsyncClient(timeout=ANSWER_TIMEOUT, trust_env=False) as client:
         while True:
             with contextlib.suppress(httpx.HTTPError):

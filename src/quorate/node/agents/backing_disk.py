@@ -22,7 +22,7 @@ import time
 from quorate.node.agents import ocf
 
 MINOR = ocf.Parameter("minor", "0", "Minor number of the DRBD device", "integer")
-PATIENCE = ocf.Parameter(
+STALL_TIMEOUT = ocf.Parameter(
     "patience", "8", "The monitor fails if requests wait and the disk completes none in this many seconds", "integer"
 )
 
@@ -60,8 +60,8 @@ def monitor() -> int:
     now = time.monotonic()  # a reboot resets this clock, and removes the file
     if before != completed:
         save(f"{completed} since {now}")
-    elif (waited := now - float(since)) >= PATIENCE.seconds:
-        raise ocf.Failed(
+    elif (waited := now - float(since)) >= STALL_TIMEOUT.seconds:
+        raise ocf.ActionFailed(
             f"the disk of DRBD minor {MINOR.value} hangs: requests wait, and none has completed for {waited:.0f} s"
         )
     return ocf.SUCCESS
@@ -69,11 +69,11 @@ def monitor() -> int:
 
 def validate() -> int:
     """Fails if a parameter is invalid or DRBD isn't loaded."""
-    PATIENCE.seconds  # noqa: B018
+    STALL_TIMEOUT.seconds  # noqa: B018
     if not MINOR.value.isdigit():
-        raise ocf.Failed(f"minor: {MINOR.value!r} is not a number", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed(f"minor: {MINOR.value!r} is not a number", ocf.ERR_CONFIGURED)
     if not os.path.exists(DRBD):
-        raise ocf.Failed(f"{DRBD} doesn't exist: the kernel module drbd (8.4) isn't loaded", ocf.ERR_INSTALLED)
+        raise ocf.ActionFailed(f"{DRBD} doesn't exist: the kernel module drbd (8.4) isn't loaded", ocf.ERR_INSTALLED)
     return ocf.SUCCESS
 
 
@@ -117,7 +117,7 @@ def main() -> None:
         "Detects a disk under a DRBD volume that hangs\n"
         "Runs where the volume is primary. A disk that hangs blocks every service on the volume, and other monitors "
         "don't notice. Set on-fail=fence for the monitor, because a process that waits for a disk can't be stopped.",
-        [MINOR, PATIENCE],
+        [MINOR, STALL_TIMEOUT],
         [
             ocf.Action("start", start, timeout=20),
             ocf.Action("stop", stop, timeout=20),

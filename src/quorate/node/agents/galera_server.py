@@ -17,7 +17,7 @@ from quorate.node.agents import mariadb, ocf
 
 LEAVING = ocf.Parameter("leaving", "/run/quorate-galera-leaving", "The file that tells galera-state of a planned stop")
 
-PATIENCE = 10
+START_WAIT = 10
 """Seconds in which most servers start that wait for nothing."""
 REDIRECT = 2
 """Seconds for several checks of HAProxy. Pacemaker's other actions delay clients in this time."""
@@ -55,12 +55,12 @@ statements. `innodb_trx` is only refreshed after 0.1 s without a reader.
 
 
 def start() -> int:
-    """Starts the unit, and returns when the server is ready or after `PATIENCE`."""
+    """Starts the unit, and returns when the server is ready or after `START_WAIT`."""
     accept_connections()  # after an interrupted stop
     if not mariadb.silence(mariadb.SOON):
         return ocf.SUCCESS
     try:
-        ocf.start_unit(mariadb.UNIT.value, PATIENCE)
+        ocf.start_unit(mariadb.UNIT.value, START_WAIT)
     except TimeoutError:
         ocf.warn(f"{mariadb.UNIT.value} is still starting; `systemctl status` shows what it waits for")
     return ocf.SUCCESS
@@ -101,7 +101,7 @@ def monitor() -> int:
     """Succeeds if the server sends its greeting, or is starting."""
     try:
         return mariadb.monitor()
-    except ocf.Failed as failed:
+    except ocf.ActionFailed as failed:
         if failed.status == ocf.DEGRADED:
             return ocf.SUCCESS
         raise

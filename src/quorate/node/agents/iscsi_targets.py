@@ -49,7 +49,7 @@ def start() -> int:
         if problems := run("targetctl", "restore", saved_file()):
             ocf.warn(problems)
         if not is_restored():
-            raise ocf.Failed(f"targetctl restored none of the targets in {saved_file()}: {problems}")
+            raise ocf.ActionFailed(f"targetctl restored none of the targets in {saved_file()}: {problems}")
     return ocf.SUCCESS
 
 
@@ -65,7 +65,7 @@ def stop() -> int:
         problem = run("vgchange", "--activate", "n", GROUP.value, check=False)
         if active_volumes():
             if time.monotonic() > deadline:
-                raise ocf.Failed(f"volumes of {GROUP.value} are in use: {problem}")
+                raise ocf.ActionFailed(f"volumes of {GROUP.value} are in use: {problem}")
             time.sleep(PAUSE)
     return ocf.SUCCESS
 
@@ -74,12 +74,12 @@ def monitor() -> int:
     """Fails if the kernel has lost all targets, or if only a part of the resource is active."""
     if not is_mounted():
         if active := active_volumes():
-            raise ocf.Failed(f"{DIRECTORY.value} isn't mounted, but volumes are active: {' '.join(active)}")
+            raise ocf.ActionFailed(f"{DIRECTORY.value} isn't mounted, but volumes are active: {' '.join(active)}")
         return ocf.NOT_RUNNING
     deadline = time.monotonic() + CHANGING
     while not is_restored():
         if time.monotonic() > deadline:
-            raise ocf.Failed(f"the kernel has none of the targets in {saved_file()}")
+            raise ocf.ActionFailed(f"the kernel has none of the targets in {saved_file()}")
         time.sleep(PAUSE)
     return ocf.SUCCESS
 
@@ -88,11 +88,11 @@ def validate() -> int:
     """Fails if a parameter or a program is missing."""
     for parameter in (GROUP, VOLUME):
         if not parameter.value:
-            raise ocf.Failed(f"{parameter.name} is missing", ocf.ERR_CONFIGURED)
+            raise ocf.ActionFailed(f"{parameter.name} is missing", ocf.ERR_CONFIGURED)
     folders = os.environ.get("PATH", os.defpath).split(":")
     for program in ("vgchange", "targetctl"):
         if not any(os.access(f"{folder}/{program}", os.X_OK) for folder in folders):
-            raise ocf.Failed(f"{program} isn't installed on this host", ocf.ERR_INSTALLED)
+            raise ocf.ActionFailed(f"{program} isn't installed on this host", ocf.ERR_INSTALLED)
     return ocf.SUCCESS
 
 
@@ -151,7 +151,7 @@ def run(*command: str, check: bool = True) -> str:
         command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
     )
     if check and done.returncode != 0:
-        raise ocf.Failed(f"{' '.join(command)}: {done.stderr.strip()}")
+        raise ocf.ActionFailed(f"{' '.join(command)}: {done.stderr.strip()}")
     return done.stderr.strip()
 
 

@@ -47,7 +47,7 @@ DAMPENING = ocf.Parameter(
 
 INTERVAL = 2
 """Seconds between two checks."""
-PATIENCE = 10
+WATCHER_TIMEOUT = 10
 """Seconds without a check after which the watcher counts as failed."""
 WAIT = 0.5
 """Seconds to wait for answers to one round of requests."""
@@ -82,7 +82,7 @@ def stop() -> int:
     for network in networks():
         try:
             update(network, "--delete")
-        except ocf.Failed as failed:  # after a failed stop Pacemaker would fence the node
+        except ocf.ActionFailed as failed:  # after a failed stop Pacemaker would fence the node
             ocf.warn(failed.reason)
     for file in (watcher_file(), state_file()):
         with contextlib.suppress(FileNotFoundError):
@@ -104,7 +104,7 @@ def validate() -> int:
     """Fails if a parameter is invalid or requests can't be sent."""
     DAMPENING.seconds  # noqa: B018
     if not NETWORKS.value.split():
-        raise ocf.Failed("networks: this parameter is required", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed("networks: this parameter is required", ocf.ERR_CONFIGURED)
     networks()
     open_socket().close()
     return ocf.SUCCESS
@@ -113,7 +113,7 @@ def validate() -> int:
 def start_watcher() -> None:
     """Starts the watcher, in a process group of its own: Pacemaker kills that of an action which takes too long."""
     with open(watcher_file(), "w") as file:
-        prolong(file.fileno(), PATIENCE)
+        prolong(file.fileno(), WATCHER_TIMEOUT)
         read_end, write_end = os.pipe()
         if os.fork() == 0:
             os.setsid()
@@ -132,7 +132,7 @@ def watch(file: int) -> int:
         time.sleep(INTERVAL)
         while version() == before and reported() is not None:
             renew()
-            prolong(file, PATIENCE)
+            prolong(file, WATCHER_TIMEOUT)
             time.sleep(INTERVAL)
     finally:
         prolong(file, 0)  # The next monitor continues.
@@ -194,10 +194,10 @@ def networks() -> "dict[str, list[str]]":
         network, _, rest = word.partition(":")
         nodes = dict(pair.partition("=")[::2] for pair in rest.split(","))
         if not network or not all(name and is_address(address) for name, address in nodes.items()):
-            raise ocf.Failed(f"networks: {word!r} is not NETWORK:NODE=ADDRESS,...", ocf.ERR_CONFIGURED)
+            raise ocf.ActionFailed(f"networks: {word!r} is not NETWORK:NODE=ADDRESS,...", ocf.ERR_CONFIGURED)
         if nodes.pop(here, None) is not None:
             if not nodes:
-                raise ocf.Failed(f"networks: {network} has no other node", ocf.ERR_CONFIGURED)
+                raise ocf.ActionFailed(f"networks: {network} has no other node", ocf.ERR_CONFIGURED)
             found[network] = list(nodes.values())
     return found
 
@@ -236,7 +236,7 @@ def open_socket() -> socket.socket:
     try:
         requests = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_ICMP)
     except PermissionError:
-        raise ocf.Failed("only root can send ICMP requests", ocf.ERR_INSTALLED) from None
+        raise ocf.ActionFailed("only root can send ICMP requests", ocf.ERR_INSTALLED) from None
     requests.setsockopt(SOL_RAW, ICMP_FILTER, (0xFFFFFFFF & ~(1 << ECHO_REPLY)).to_bytes(4, sys.byteorder))
     # Only hosts on the same network are reached, not those behind a router.
     requests.setsockopt(socket.SOL_SOCKET, socket.SO_DONTROUTE, 1)
@@ -312,9 +312,9 @@ def update(network: str, *words: str) -> None:
     """Changes a network's attribute of this node."""
     status = os.spawnlp(os.P_WAIT, "attrd_updater", "attrd_updater", f"--name=link-{network}", *words)
     if status == 127:
-        raise ocf.Failed("attrd_updater isn't installed on this host", ocf.ERR_INSTALLED)
+        raise ocf.ActionFailed("attrd_updater isn't installed on this host", ocf.ERR_INSTALLED)
     if status != 0:
-        raise ocf.Failed(f"attrd_updater can't set link-{network}: status {status}")
+        raise ocf.ActionFailed(f"attrd_updater can't set link-{network}: status {status}")
 
 
 def main() -> None:

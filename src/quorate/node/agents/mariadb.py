@@ -42,7 +42,7 @@ def start() -> int:
         ocf.warn(f"{UNIT.value} is still starting, probably because of a recovery; systemd ends it if it hangs")
         return ocf.SUCCESS
     if why := silence():
-        raise ocf.Failed(f"started, but {why}")
+        raise ocf.ActionFailed(f"started, but {why}")
     return ocf.SUCCESS
 
 
@@ -64,7 +64,7 @@ def monitor() -> int:
     if why.startswith(LATE) and (more := ocf.extra_time(UNIT.value, MONITOR_TIMEOUT)):
         why = silence(more)
     if why and not ocf.is_empty(UNIT.value) and ocf.unit_state(UNIT.value)[0] == "activating":
-        raise ocf.Failed(f"the server is starting: {why}", ocf.DEGRADED)
+        raise ocf.ActionFailed(f"the server is starting: {why}", ocf.DEGRADED)
     return ocf.judge_unit(UNIT.value, why) if why else ocf.SUCCESS
 
 
@@ -72,7 +72,7 @@ def validate() -> int:
     """Fails if a parameter is invalid or the unit doesn't exist."""
     ANSWER.seconds  # noqa: B018
     if not SOCKET.value.startswith("/"):
-        raise ocf.Failed(f"socket: {SOCKET.value!r} is not an absolute path", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed(f"socket: {SOCKET.value!r} is not an absolute path", ocf.ERR_CONFIGURED)
     ocf.validate_unit(UNIT.value)
     return ocf.SUCCESS
 

@@ -25,7 +25,7 @@ CONTROL_GROUPS = "/sys/fs/cgroup/system.slice"
 """The control groups of systemd's services, systemd.slice(5)."""
 
 
-class Failed(Exception):
+class ActionFailed(Exception):
     """The action has failed. Pacemaker shows the reason to operators."""
 
     def __init__(self, reason: str, status: int = ERR_GENERIC) -> None:
@@ -50,7 +50,7 @@ class Parameter:
         try:
             return int(self.value)
         except ValueError:
-            raise Failed(f"{self.name}: {self.value!r} is not a number of seconds", ERR_CONFIGURED) from None
+            raise ActionFailed(f"{self.name}: {self.value!r} is not a number of seconds", ERR_CONFIGURED) from None
 
 
 class Action:
@@ -74,7 +74,7 @@ def run(name: str, about: str, parameters: list[Parameter], actions: list[Action
                 remind()
             try:
                 sys.exit(action.do())
-            except Failed as failed:
+            except ActionFailed as failed:
                 prefix = os.environ.get("OCF_EXIT_REASON_PREFIX", "ocf-exit-reason:")
                 sys.stderr.write(f"{prefix}{failed.reason}\n")
                 sys.exit(failed.status)
@@ -164,7 +164,7 @@ def check_level() -> int:
     try:
         return int(os.environ.get("OCF_CHECK_LEVEL", "0"))
     except ValueError:
-        raise Failed("OCF_CHECK_LEVEL is not a number", ERR_CONFIGURED) from None
+        raise ActionFailed("OCF_CHECK_LEVEL is not a number", ERR_CONFIGURED) from None
 
 
 def systemctl(*arguments: str, patience: float | None = None) -> tuple[int, str]:
@@ -187,7 +187,7 @@ def systemctl(*arguments: str, patience: float | None = None) -> tuple[int, str]
     except subprocess.TimeoutExpired:
         raise TimeoutError from None
     except FileNotFoundError:
-        raise Failed("systemctl isn't installed on this host", ERR_INSTALLED) from None
+        raise ActionFailed("systemctl isn't installed on this host", ERR_INSTALLED) from None
     return done.returncode, done.stdout.strip()
 
 
@@ -229,7 +229,7 @@ def unit_state(unit: str) -> tuple[str, str]:
     """The ActiveState (active, inactive, failed, ...) and LoadState (loaded, not-found, ...) of a unit."""
     status, output = systemctl("show", "--property=ActiveState,LoadState", unit)
     if status != 0:
-        raise Failed(f"systemctl show {unit}: {output}")
+        raise ActionFailed(f"systemctl show {unit}: {output}")
     properties = dict(line.split("=", 1) for line in output.splitlines() if "=" in line)
     return properties["ActiveState"], properties["LoadState"]
 
@@ -246,7 +246,7 @@ def start_unit(unit: str, patience: float | None = None) -> None:
         systemctl("reset-failed", unit)
         status, output = systemctl("start", unit, patience=patience)
     if status != 0:
-        raise Failed(f"systemctl start {unit}: {output}")
+        raise ActionFailed(f"systemctl start {unit}: {output}")
 
 
 def stop_unit(unit: str, why: str, spent: float = 0) -> int:
@@ -271,7 +271,9 @@ def stop_unit(unit: str, why: str, spent: float = 0) -> int:
         status, output = systemctl("stop", unit)
     active, _ = unit_state(unit)
     if active not in ("inactive", "failed"):
-        raise Failed(f"systemctl stop {unit} ended with status {status}, and the unit is still {active}: {output}")
+        raise ActionFailed(
+            f"systemctl stop {unit} ended with status {status}, and the unit is still {active}: {output}"
+        )
     return SUCCESS
 
 
@@ -291,11 +293,11 @@ def judge_unit(unit: str, why: str) -> int:
     active, loaded = unit_state(unit)
     if loaded == "not-found" or active in ("inactive", "failed"):
         return NOT_RUNNING
-    raise Failed(f"the unit is {active}, but {why}")
+    raise ActionFailed(f"the unit is {active}, but {why}")
 
 
 def validate_unit(unit: str) -> None:
     """Fails if systemd doesn't know the unit."""
     _, loaded = unit_state(unit)
     if loaded != "loaded":
-        raise Failed(f"the unit {unit} is {loaded}", ERR_INSTALLED)
+        raise ActionFailed(f"the unit {unit} is {loaded}", ERR_INSTALLED)

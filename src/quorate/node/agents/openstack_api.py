@@ -84,7 +84,7 @@ def start() -> int:
             if is_starting(silent):
                 ocf.warn(f"{UNIT.value} has started, but {silent.why} yet")
                 return ocf.SUCCESS
-            raise ocf.Failed(f"started, but {silent.why}")
+            raise ocf.ActionFailed(f"started, but {silent.why}")
         time.sleep(0.1)
     return ocf.SUCCESS
 
@@ -158,9 +158,9 @@ def validate() -> int:
     """Fails if a parameter is invalid or the unit doesn't exist."""
     ANSWER.seconds  # noqa: B018
     if not UNIT.value:
-        raise ocf.Failed("unit: this parameter is required", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed("unit: this parameter is required", ocf.ERR_CONFIGURED)
     if not all(status.isdigit() for status in STATUSES.value.split()):
-        raise ocf.Failed(f"statuses: {STATUSES.value!r} is not a list of HTTP statuses", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed(f"statuses: {STATUSES.value!r} is not a list of HTTP statuses", ocf.ERR_CONFIGURED)
     if URL.value:
         url_parts()
     dependencies()
@@ -292,7 +292,7 @@ def url_parts() -> tuple[str, int, str]:
     scheme, _, rest = URL.value.partition("://")
     host, slash, path = rest.partition("/")
     if scheme != "http" or not slash:
-        raise ocf.Failed(f"url: {URL.value!r} is not of the form http://ADDRESS:PORT/PATH", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed(f"url: {URL.value!r} is not of the form http://ADDRESS:PORT/PATH", ocf.ERR_CONFIGURED)
     return (*endpoint(host, "url"), f"/{path}")
 
 
@@ -305,7 +305,7 @@ def endpoint(word: str, parameter: str) -> tuple[str, int]:
     """Parses `ADDRESS:PORT`. Only IPv4 addresses are valid, as a monitor must not wait for a name server."""
     address, _, port = word.rpartition(":")
     if not port.isdigit() or address.count(".") != 3:
-        raise ocf.Failed(f"{parameter}: {word!r} is not of the form ADDRESS:PORT", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed(f"{parameter}: {word!r} is not of the form ADDRESS:PORT", ocf.ERR_CONFIGURED)
     return address, int(port)
 
 

@@ -51,7 +51,9 @@ SEED = ocf.Parameter(
 PORT = ocf.Parameter("port", "5672", "The port for AMQP without TLS on 127.0.0.1", "integer")
 PEERS_PORT = ocf.Parameter("peers_port", "25672", "The port for other brokers", "integer")
 ANSWER = ocf.Parameter("answer_timeout", "15", "Seconds in which each port must answer", "integer")
-PATIENCE = ocf.Parameter("patience", "120", "Seconds after which a start succeeds although the broker waits", "integer")
+START_WAIT = ocf.Parameter(
+    "patience", "120", "Seconds after which a start succeeds although the broker waits", "integer"
+)
 
 HEADER = b"AMQP\0\0\x09\x01"
 """The first bytes from a client (AMQP 0-9-1, 4.2.2)."""
@@ -91,12 +93,12 @@ def start() -> int:
         start_unit()
     except TimeoutError:
         if erlang() == SILENT:
-            raise ocf.Failed(f"{UNIT.value} doesn't answer {PATIENCE.value} s after its start") from None
+            raise ocf.ActionFailed(f"{UNIT.value} doesn't answer {START_WAIT.value} s after its start") from None
         ocf.warn(f"{UNIT.value} is still starting, or waits for other brokers")
         return ocf.SUCCESS
     state, why = broker()
     if state != UP:
-        raise ocf.Failed(f"started, but {why}")
+        raise ocf.ActionFailed(f"started, but {why}")
     finish_start()
     return ocf.SUCCESS
 
@@ -110,10 +112,10 @@ def start_unit() -> None:
     """
     begun = time.monotonic()
     try:
-        ocf.start_unit(UNIT.value, PATIENCE.seconds)
-    except ocf.Failed as failed:
+        ocf.start_unit(UNIT.value, START_WAIT.seconds)
+    except ocf.ActionFailed as failed:
         ocf.warn(f"{failed.reason}; starting it again")
-        ocf.start_unit(UNIT.value, max(1, PATIENCE.seconds - (time.monotonic() - begun)))
+        ocf.start_unit(UNIT.value, max(1, START_WAIT.seconds - (time.monotonic() - begun)))
 
 
 def stop() -> int:
@@ -151,11 +153,11 @@ def monitor() -> int:
     if state == CLOSED:
         peers_port = erlang()
         if active == "activating" and peers_port != SILENT:
-            raise ocf.Failed("the broker is starting, and waits for a majority of the brokers", ocf.DEGRADED)
+            raise ocf.ActionFailed("the broker is starting, and waits for a majority of the brokers", ocf.DEGRADED)
         if peers_port == UP:
-            raise ocf.Failed("the broker is paused, or was stopped by `rabbitmqctl stop_app`", ocf.DEGRADED)
+            raise ocf.ActionFailed("the broker is paused, or was stopped by `rabbitmqctl stop_app`", ocf.DEGRADED)
         why += ", and its Erlang virtual machine doesn't answer"
-    raise ocf.Failed(f"the unit is {active}, but {why}")
+    raise ocf.ActionFailed(f"the unit is {active}, but {why}")
 
 
 def has_process(unit: str) -> bool:
@@ -172,13 +174,13 @@ def has_process(unit: str) -> bool:
 
 def validate() -> int:
     """Fails if a parameter is invalid or the unit doesn't exist."""
-    for number in (ANSWER, PATIENCE):
+    for number in (ANSWER, START_WAIT):
         number.seconds  # noqa: B018
     for port in (PORT, PEERS_PORT):
         if not (port.value.isdecimal() and 0 < int(port.value) < 65536):
-            raise ocf.Failed(f"{port.name}: {port.value!r} is not a port", ocf.ERR_CONFIGURED)
+            raise ocf.ActionFailed(f"{port.name}: {port.value!r} is not a port", ocf.ERR_CONFIGURED)
     if not DATA.value.startswith("/"):
-        raise ocf.Failed(f"data: {DATA.value!r} is not an absolute path", ocf.ERR_CONFIGURED)
+        raise ocf.ActionFailed(f"data: {DATA.value!r} is not an absolute path", ocf.ERR_CONFIGURED)
     ocf.validate_unit(UNIT.value)
     return ocf.SUCCESS
 
@@ -197,12 +199,12 @@ def claim() -> None:
         try:
             names = [name for name in os.listdir(DATA.value) if name != "lost+found" and not name.startswith(".")]
         except FileNotFoundError:
-            raise ocf.Failed(f"{DATA.value} doesn't exist", ocf.ERR_INSTALLED) from None
+            raise ocf.ActionFailed(f"{DATA.value} doesn't exist", ocf.ERR_INSTALLED) from None
     if owner == CLUSTER.value:
         return
     if owner or names:
         other = f"the cluster {owner!r}" if owner else "a cluster that Quorate didn't make"
-        raise ocf.Failed(
+        raise ocf.ActionFailed(
             f"{DATA.value} has data of {other}, not of {CLUSTER.value!r}; move it to another folder if it isn't needed",
             ocf.ERR_INSTALLED,
         )
@@ -253,7 +255,7 @@ def write(path: str, content: bytes) -> None:
     try:
         files.write(path, content, 0o640)
     except OSError as error:
-        raise ocf.Failed(f"{error.filename or path}: {error.strerror}") from None
+        raise ocf.ActionFailed(f"{error.filename or path}: {error.strerror}") from None
 
 
 def flush_folder() -> None:
@@ -329,7 +331,7 @@ def main() -> None:
         "Starts and stops the unit. The monitor waits for AMQP's greeting, so it also detects a broker that hangs. A "
         "broker that waits for others is degraded. The brokers of a clone form a cluster by their configuration. The "
         "agent refuses data of another cluster, and never deletes data.",
-        [UNIT, CLUSTER, DATA, SEED, PORT, PEERS_PORT, ANSWER, PATIENCE],
+        [UNIT, CLUSTER, DATA, SEED, PORT, PEERS_PORT, ANSWER, START_WAIT],
         [
             ocf.Action("start", start, timeout=180),
             ocf.Action("stop", stop, timeout=60),

@@ -42,7 +42,7 @@ class Log:
 
 
 @dataclass(frozen=True)
-class Part:
+class Segment:
     """A part of a log in the target."""
 
     name: str
@@ -66,7 +66,7 @@ class Part:
         return Position(self.log, self.created, self.end, self.mark)
 
 
-def plain(place: Position | Part) -> dict[str, Any]:
+def plain(place: Position | Segment) -> dict[str, Any]:
     """As JSON. Without an empty mark, as hosts may still have programs that know of none."""
     return {name: value for name, value in asdict(place).items() if name != "mark" or value}
 
@@ -100,8 +100,8 @@ def spans(position: Position, logs: Sequence[Log], time: float, known: float | N
 
 
 def missing(
-    parts: Sequence[Part], last: Position | None, logs: Sequence[Log], time: float, known: float | None = None
-) -> tuple[list[Part], list[Span]] | None:
+    parts: Sequence[Segment], last: Position | None, logs: Sequence[Log], time: float, known: float | None = None
+) -> tuple[list[Segment], list[Span]] | None:
     """The parts that stay in the index, and what must be copied after them. None if the server no longer has it.
 
     Args:

@@ -45,7 +45,7 @@ READY, COPIED = "ready", "copied"
 bytes."""
 PAUSE = b"Starting BACKUP STAGE FLUSH"
 """A message of mariadb-backup: the tables of InnoDB are copied, and their log is being copied."""
-PATIENCE = 300
+CUT_OFF_TIMEOUT = 300
 """Seconds in which the caller must cut the clients off."""
 SUBFOLDER, POSITION = ".copy", "grastate.dat"
 BEGINNING = """\
@@ -133,7 +133,7 @@ def receive(socket: str, data: str, target: str, options: dict[str, Any]) -> Non
     def pause() -> None:
         flush(target)
         print(READY, flush=True)
-        if not select.select([0], [], [], PATIENCE)[0] or not os.read(0, 1):
+        if not select.select([0], [], [], CUT_OFF_TIMEOUT)[0] or not os.read(0, 1):
             raise Failed("the copy was interrupted")
         backup.run_when_idle([os.getpid(), source.pid, writer.pid], False)
 

@@ -29,7 +29,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 
 VERSION = __file__.rpartition("/quorate/node/")[0]
 """The folder with this version of the package."""
-PATIENCE = 90
+STALL_TIMEOUT = 90
 """Seconds in which the target must accept some data."""
 LAST_PART = 900
 """Seconds for what rclone still has in memory."""
@@ -169,7 +169,7 @@ class Schedule:
         receiver = subprocess.Popen((*rclone.COMMAND, "rcat", path), stdin=pipe, stderr=pipe, env=self.environment)
         try:
             command = (sys.executable, "-ESs", "-m", program)
-            text = json.dumps({"key": self.key, "patience": PATIENCE, **request}).encode() + b"\n"
+            text = json.dumps({"key": self.key, "patience": STALL_TIMEOUT, **request}).encode() + b"\n"
             sent = subprocess.run(command, input=text, stdout=receiver.stdin, stderr=pipe, cwd=VERSION)
             if sent.returncode:
                 receiver.kill()

@@ -31,7 +31,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     Copies = dict[str, dict[str, Any]]
     """By image ID: the fields of `quorate.backup.images.Stored`."""
 
-PATIENCE = 300
+TARGET_TIMEOUT = 300
 """Seconds for an answer of the target."""
 SETTLED = 10
 """Seconds without a write, after which an upload counts as complete. If it continues, the image is copied again."""
@@ -43,7 +43,7 @@ LISTS = (images.LIST, images.SCHEDULED_LIST + PARTIAL, images.SCHEDULED_LIST)
 
 def main(folder: str, result: str) -> None:
     """Copies the images that the target lacks, if the store is mounted here."""
-    schedule, known = Schedule(folder, PATIENCE, "images.json"), read(result)
+    schedule, known = Schedule(folder, TARGET_TIMEOUT, "images.json"), read(result)
     if not os.path.ismount(schedule.settings["images"]["mount"]):
         return
     seen = f"{result}.seen"  # too large for the result

@@ -20,7 +20,7 @@ import time
 from dataclasses import dataclass
 
 from quorate.node.backups import logs, marks, turns
-from quorate.node.backups.changes import INDEX, Log, Part, Position, missing, plain, since
+from quorate.node.backups.changes import INDEX, Log, Position, Segment, missing, plain, since
 from quorate.node.backups.rclone import PARTIAL
 from quorate.node.backups.schedule import DESCRIPTION, Schedule, moment, read, recorded
 from quorate.node.shared.errors import Failed
@@ -31,7 +31,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import Any
 
 
-PATIENCE = 60
+TARGET_TIMEOUT = 60
 """Seconds for an answer of the target. Then the next run tries again."""
 TURN = 90
 """Seconds that each server of a Galera cluster leaves to the one before it."""
@@ -43,7 +43,7 @@ class Backup:
 
     name: str
     position: Position | None
-    parts: tuple[Part, ...]
+    parts: tuple[Segment, ...]
     time: float = 0
     """With the changes, it has all commits until then."""
 
@@ -63,7 +63,7 @@ class Gap(Failed):
 
 def main(folder: str, result: str) -> None:
     """Copies the changes if the database runs here, and no other host has copied them lately."""
-    schedule, known = Schedule(folder, PATIENCE), read(result)
+    schedule, known = Schedule(folder, TARGET_TIMEOUT), read(result)
     turn = turns.turn(schedule)
     if turn is not None and not 0 <= time.time() - known.get("latest", 0) < turn * TURN:
         with recorded(result, known):
@@ -108,7 +108,7 @@ def opened(schedule: Schedule, name: str, texts: dict[str, bytes]) -> Backup:
     for file in (INDEX, INDEX + PARTIAL):
         content = schedule.opened(texts.get(file, b""))
         if content.get("backup") == name:
-            parts = tuple(Part(**each) for each in content["parts"])
+            parts = tuple(Segment(**each) for each in content["parts"])
             return Backup(name, place(content), parts, content["time"])
     content = schedule.opened(texts[DESCRIPTION])
     return Backup(name, place(content) if content.get("name") == name else None, ())
@@ -137,14 +137,14 @@ def add(schedule: Schedule, backup: Backup, server: dict[str, Any]) -> bool:
         answer = schedule.store(schedule.at(backup.name, name), logs.__name__, request)
         until_here = server["logs"][: known.index(log) + 1] if server["has_marks"] else []
         mark = marks.mark(server["folder"], until_here)
-        parts.append(Part(name, log.log, log.created, start, log.end, answer["size"], answer["sha256"], until, mark))
+        parts.append(Segment(name, log.log, log.created, start, log.end, answer["size"], answer["sha256"], until, mark))
         if log.log != spans[-1][0].log:
             write(schedule, backup, parts, until)  # an interrupted run has done something, too
     write(schedule, backup, parts, server["time"])
     return True
 
 
-def write(schedule: Schedule, backup: Backup, parts: list[Part], until: float) -> None:
+def write(schedule: Schedule, backup: Backup, parts: list[Segment], until: float) -> None:
     """Replaces the list of changes."""
     content = {"backup": backup.name, "position": backup.position and plain(backup.position), "time": until}
     schedule.write(schedule.at(backup.name, INDEX), {**content, "parts": [plain(each) for each in parts]})

@@ -29,7 +29,7 @@ PIDFD_GETFD = 438
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 MOST = 512
 """Connections at the same time. For a further one the oldest is closed."""
-PATIENCE = 2.0
+HANDSHAKE_TIMEOUT = 2.0
 """Seconds for the beginning of a TLS connection."""
 API_SERVERS = pathlib.Path("/etc/quorate/uwsgi")
 """The folder with their configurations."""
@@ -128,7 +128,7 @@ def receive(listeners: list[socket.socket], answer: bytes, with_tls: dict[tuple[
 def respond(connection: socket.socket, answer: bytes, certificate: str) -> None:
     """Answers one request; with a certificate, by TLS."""
     with connection.dup() as ours:
-        ours.settimeout(PATIENCE)
+        ours.settimeout(HANDSHAKE_TIMEOUT)
         if certificate:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(certificate)

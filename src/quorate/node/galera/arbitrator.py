@@ -10,7 +10,7 @@ gracefully leaves it in one. Galera would then refuse the server that begins the
 joining would wait for ever for a copy. So garbd starts only while a server is primary, and it ends
 
 - at once when it is the only member of a primary component;
-- after `PATIENCE` in a primary component without a server that tells that it is primary.
+- after `SILENCE_TIMEOUT` in a primary component without a server that tells that it is primary.
 
 It continues outside of a primary component. After a failure of the network, Galera needs the same process again to
 restore the last members.
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 
 INTERVAL = 1.0
-PATIENCE = 15.0
+SILENCE_TIMEOUT = 15.0
 """Seconds. A busy server may fail to tell its state for a moment, and must keep this vote then."""
 STOP_LIMIT = 5.0
 COMPONENT = re.compile(r"New COMPONENT: primary = (yes|no), .*memb_num = (\d+)")
@@ -79,8 +79,8 @@ def take_part(places: "Sequence[str]", command: "Sequence[str]") -> None:
         time.sleep(INTERVAL)
         if not arbitrator.is_primary or has_primary(places):
             useful = time.monotonic()
-        elif time.monotonic() - useful > PATIENCE:
-            sys.stderr.write(f"no server has been primary for {PATIENCE:g} s: ending garbd\n")
+        elif time.monotonic() - useful > SILENCE_TIMEOUT:
+            sys.stderr.write(f"no server has been primary for {SILENCE_TIMEOUT:g} s: ending garbd\n")
             arbitrator.leave()
 
 

@@ -36,10 +36,10 @@ if TYPE_CHECKING:
 
 
 INTERVAL = 0.2
-PATIENCE = 1
+ANSWER_TIMEOUT = 1
 """Seconds for an answer of the server, or longer if Galera waits longer for a member. With less, a busy server would
 lose all its connections while it is still in the cluster."""
-CLIENT_PATIENCE = 0.2
+REQUEST_TIMEOUT = 0.2
 """Seconds in which a client must send its request, because the others wait for so long."""
 IP_FREEBIND = 15
 """From <linux/in.h>: the address may come later than this program."""
@@ -79,7 +79,7 @@ class Watch(threading.Thread):
 
     def _follow(self, connection: Connection) -> None:
         """Reads it until the server closes the connection. Raises TimeoutError if it hangs."""
-        connection.socket.settimeout(max(PATIENCE, connection.galera_seconds("gmcast.peer_timeout")))
+        connection.socket.settimeout(max(ANSWER_TIMEOUT, connection.galera_seconds("gmcast.peer_timeout")))
         in_cluster, self.continues = time.monotonic(), noted(self.note).get("continues")
         while not connection.is_closed_within(INTERVAL):
             self.found = connection.pairs(QUERY)
@@ -140,7 +140,7 @@ def main(address: str, port: str, path: str, note: str) -> None:
         server.listen()
         while True:
             client, _ = server.accept()
-            client.settimeout(CLIENT_PATIENCE)
+            client.settimeout(REQUEST_TIMEOUT)
             with client, contextlib.suppress(OSError):
                 client.recv(4096)
                 client.sendall(answer(watch.state()))

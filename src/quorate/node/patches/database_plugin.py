@@ -5,7 +5,7 @@ other commands don't have it.
 
 A failed attempt to connect can always be repeated, because no statement has been sent. oslo.db tests a connection
 before each transaction and replaces it if it is broken. A transaction in progress continues on the new connection
-(`transactions`). So a request fails only if that is impossible, or if the outage is longer than `PATIENCE`.
+(`transactions`). So a request fails only if that is impossible, or if the outage is longer than `RETRY_FOR`.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import Any
 
 
-PATIENCE = 30.0
+RETRY_FOR = 30.0
 """Seconds in which attempts are repeated. HAProxy and uWSGI end a request after 60 s."""
 INTERVAL = 1.0
 """Seconds between two attempts. Many waiting requests must not take processor time from the failover."""
@@ -49,7 +49,7 @@ class Plugin:
     def handle_pool_kwargs(self, pool: type, options: dict[str, Any]) -> None:
         """Adds the wait for the database to that for a free connection: all of them may be waiting."""
         if "timeout" in options:  # the default is long enough
-            options["timeout"] += PATIENCE
+            options["timeout"] += RETRY_FOR
 
     def engine_created(self, engine: Any) -> None:
         """Replaces the function that connects."""
@@ -62,14 +62,16 @@ def connect(_dialect: Any, _record: Any, arguments: tuple[Any, ...], options: di
 
 
 def patiently(attempt: Callable[[], None]) -> None:
-    """Repeats an attempt to connect. Raises its error if the server rejects the client, or at last after `PATIENCE`."""
+    """Repeats an attempt to connect. Raises its error if the server rejects the client, or at last after
+    `RETRY_FOR`.
+    """
     begin = time.monotonic()
     waits = False
     while True:
         try:
             return attempt()
         except pymysql.Error as error:
-            if error.args[0] in REJECTED or time.monotonic() > begin + PATIENCE:
+            if error.args[0] in REJECTED or time.monotonic() > begin + RETRY_FOR:
                 raise
             if not waits:
                 log.warning("a request waits for the database: %s", error.args[-1])

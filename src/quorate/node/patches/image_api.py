@@ -26,7 +26,7 @@ STORE = os.environ.get("QUORATE_IMAGE_STORE", "")
 """The mount point."""
 LEAVING = "/run/quorate-leaving-image-filesystem"
 """The agent of the file system has this file during a planned stop."""
-PATIENCE = 60.0
+UPLOAD_STALL_TIMEOUT = 60.0
 """Seconds that an upload may stand still, as `socket-timeout` in uWSGI's configuration."""
 
 uwsgi: Any = import_module("uwsgi")
@@ -38,12 +38,14 @@ def read_chunk(_timeout: int = 0) -> bytes:
     It replaces `uwsgi.chunked_read`, which Glance calls. That fails by TLS when data has arrived, but not yet a whole
     record. `chunked_read_nb` returns None then, and also if the connection has ended.
     """
-    arriving, deadline, ended = select.poll(), time.monotonic() + PATIENCE, False
+    arriving, deadline, ended = select.poll(), time.monotonic() + UPLOAD_STALL_TIMEOUT, False
     arriving.register(uwsgi.connection_fd(), select.POLLIN | select.POLLRDHUP)
     while (chunk := uwsgi.chunked_read_nb()) is None:
         left = deadline - time.monotonic()
         if ended or left < 0 or not (events := arriving.poll(left * 1000)):
-            raise ConnectionAbortedError(f"the upload has ended early, or no chunk has arrived for {PATIENCE:g} s")
+            raise ConnectionAbortedError(
+                f"the upload has ended early, or no chunk has arrived for {UPLOAD_STALL_TIMEOUT:g} s"
+            )
         ended = bool(events[0][1] & ~select.POLLIN)
     return bytes(chunk)
 

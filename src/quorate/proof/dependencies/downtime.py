@@ -13,7 +13,7 @@ from math import prod
 from quorate.cluster.facility import YEAR
 from quorate.cluster.schema import DEPENDS_ON
 from quorate.proof.dependencies.cutsets import CutSets
-from quorate.proof.dependencies.tree import BALANCED, Part, Tree
+from quorate.proof.dependencies.tree import BALANCED, Component, Tree
 from quorate.proof.dependencies.why import causes
 
 LEFT_OUT = (
@@ -104,7 +104,7 @@ def work_out(tree: Tree, cuts: CutSets, takeovers: Mapping[str, Takeover]) -> di
 NOT_MEASURED = Takeover(30, "not measured: the default objective")
 
 
-def _lost(part: Part) -> float:
+def _lost(part: Component) -> float:
     return part.unavailability if part.known else 0.0
 
 

@@ -11,7 +11,7 @@ from quorate.cluster.model import Cluster, Host, Link, Use
 from quorate.cluster.schema_facility import SECTIONS
 from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.cutsets import Gate
-from quorate.proof.dependencies.tree import Part
+from quorate.proof.dependencies.tree import Component
 
 BMC_NETWORK = "bmc-network"
 
@@ -24,7 +24,7 @@ class Hardware:
     gates: dict[str, Gate] = field(default_factory=dict)
     words: dict[str, str] = field(default_factory=dict)
     codes: dict[str, str] = field(default_factory=dict)
-    parts: dict[str, Part] = field(default_factory=dict)
+    parts: dict[str, Component] = field(default_factory=dict)
 
     # Parts and their dependencies
 
@@ -51,7 +51,7 @@ class Hardware:
         default = figures(kind, with_ups=with_ups)
         defaulted = mtbf is None or mttr is None
         self.parts.setdefault(
-            name, Part(name, kind, place, mtbf or default.mtbf, mttr or default.mttr, defaulted, node, known)
+            name, Component(name, kind, place, mtbf or default.mtbf, mttr or default.mttr, defaulted, node, known)
         )
         return name
 

@@ -16,7 +16,7 @@ NEW_SERVERS, FLOATING_IPS = "new servers", "floating IPs"
 
 
 @dataclass(frozen=True)
-class Part:
+class Component:
     """A part that can fail."""
 
     name: str
@@ -50,7 +50,7 @@ class Tree:
     """By gate: a short description of its failure."""
     codes: Mapping[str, str]
     """By gate: the code of the finding if a single part fails a service through this gate."""
-    parts: Mapping[str, Part]
+    parts: Mapping[str, Component]
     tops: Mapping[str, str]
     """By service or goal: its gate."""
     members: Mapping[str, str]

@@ -118,7 +118,7 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
             "host": cluster.name,
             "auth_strategy": "keystone",
             "glance_ca_certificates_file": openstack.CA,
-            "glance_num_retries": openstack.PATIENCE,
+            "glance_num_retries": openstack.RETRY_FOR,
             "enabled_backends": Default(name),
             # Seconds between two measurements of the free space. With LVM, each starts Python four times.
             "backend_stats_polling_interval": Default("300"),

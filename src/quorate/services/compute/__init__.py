@@ -125,7 +125,7 @@ def settings(cluster: Cluster) -> Settings:
         "keystone_authtoken": openstack.authtoken(NAME, "nova", cluster),
         "service_user": user | {"send_service_user_token": "true"},
         "placement": user | openstack.REPEATED,
-        "glance": {"cafile": openstack.CA, "region_name": openstack.REGION, "num_retries": openstack.PATIENCE},
+        "glance": {"cafile": openstack.CA, "region_name": openstack.REGION, "num_retries": openstack.RETRY_FOR},
         "neutron": user
         | openstack.REPEATED
         | {

@@ -72,7 +72,7 @@ BROKERS = f"{BROKER}-clone"
 ADDRESS = f"{NAME}-address"
 START_TIMEOUT = 180
 """Seconds. In the lab a broker's first start took 35 to 120 s, in parallel with all other services."""
-PATIENCE = 120
+START_WAIT = 120
 """Seconds after which the agent's start returns, even if the broker still waits for its peers.
 
 That isn't a failure of the broker. Its monitor reports it as degraded until it answers, and Pacemaker records this.
@@ -214,7 +214,7 @@ def _broker(cluster: Cluster) -> Primitive:
     return Primitive(
         BROKER,
         "ocf:quorate:rabbitmq",
-        parameters={"unit": rabbitmq.UNIT, "cluster": cluster.name, "patience": str(PATIENCE)},
+        parameters={"unit": rabbitmq.UNIT, "cluster": cluster.name, "patience": str(START_WAIT)},
         operations=(
             Operation("start", timeout=START_TIMEOUT),
             Operation("stop", timeout=timeout(rabbitmq.STOP_TIMEOUT, cluster)),

@@ -402,12 +402,12 @@ def public_url(port: int, cluster: Cluster) -> str:
     return f"https://{cluster.front.ip}:{port}"
 
 
-PATIENCE = "30"
+RETRY_FOR = "30"
 """Seconds for which a service repeats requests to another one that has no active server at the moment.
 
 HAProxy then answers with the status 503 and has passed the request to no server, so nothing is done twice.
 """
-REPEATED = {"status_code_retries": PATIENCE, "status_code_retry_delay": "1"}
+REPEATED = {"status_code_retries": RETRY_FOR, "status_code_retry_delay": "1"}
 """The options for that (keystoneauth)."""
 
 

@@ -29,7 +29,7 @@ GRANTED = ("service", "admin")
 INTERFACES = ("public", "internal", "admin")
 
 BOOTSTRAP_TIMEOUT = 300.0
-PATIENCE = 120.0
+TOKEN_TIMEOUT = 120.0
 """Seconds to wait for a token. Identity may have just started."""
 REGISTER_TIMEOUT = 300.0
 
@@ -127,7 +127,7 @@ class Register:
         """
         sql = databases.sql_state(view)
         request = {
-            "patience": PATIENCE / len(self.candidates),
+            "patience": TOKEN_TIMEOUT / len(self.candidates),
             "password": self.admin.decode(),
             "region": REGION,
             "services": [

@@ -114,7 +114,7 @@ class Remove:
         request = {
             **{name: f"https://{api.socket}" for name, api in apis.items()},
             "authority": openstack.CA,
-            "patience": identity.PATIENCE,
+            "patience": identity.TOKEN_TIMEOUT,
             "password": self.admin.decode(),
             "hosts": list(gone),
             "delete": delete,

@@ -121,7 +121,7 @@ class RemoveAccounts:
             await aside.set_aside(server, sql)
         if users or domains:
             request = {
-                "patience": identity.PATIENCE,
+                "patience": identity.TOKEN_TIMEOUT,
                 "password": self.admin.decode(),
                 "services": [],
                 "accounts": [],

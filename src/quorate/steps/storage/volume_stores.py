@@ -28,7 +28,7 @@ PORTS = {"http": 80, "https": 443}
 URLS = ("backup_s3_endpoint_url", "backup_swift_url")
 PROGRAMS = {"store": "cinder-volume", "backup": "cinder-backup"}
 """By key of the cluster file."""
-PATIENCE = 300.0
+REPORT_TIMEOUT = 300.0
 """Seconds until a started program reports. On a lab node, its start alone takes two minutes."""
 
 
@@ -77,7 +77,7 @@ async def verify(hosts: Hosts, cluster: Cluster, progress: Progress) -> list[str
 
     if not await all_work():
         with progress.phase("Wait for Cinder's stores"):
-            await until(all_work, PATIENCE, every=3)
+            await until(all_work, REPORT_TIMEOUT, every=3)
     return found
 
 
