@@ -15,7 +15,7 @@ from quorate.steps.data import databases, keys, migrations
 from quorate.steps.data.databases import SetVariables
 from quorate.steps.data.keys import WriteKeys
 from quorate.steps.data.migrations import Migrate
-from quorate.steps.host import interfaces, units, users
+from quorate.steps.host import files, interfaces, units, users
 from quorate.steps.host.users import CreateUser
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.step import Step, View
@@ -72,6 +72,7 @@ def find(cluster: Cluster, design: Design, view: View, all_steps: Sequence[Step]
         *to_galera.obstacles(cluster, view),
         *_foreign_brokers(cluster, view),
         *_unmounted_store(cluster, view),
+        *files.obstacles(all_steps, view),
         *keys.obstacles((step for step in all_steps if isinstance(step, WriteKeys)), view),
         *migrations.obstacles((step for step in all_steps if isinstance(step, Migrate)), view),
         *(each for step in all_steps if isinstance(step, SetVariables) for each in databases.obstacles(step, view)),

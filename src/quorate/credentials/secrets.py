@@ -78,12 +78,6 @@ _KINDS = {
         re.compile(rb"[A-Za-z0-9_-]{16,64}"),
         "16 to 64 letters and digits",
     ),
-    re.compile(r"orchestration-key"): _Kind(
-        # Heat uses it as a key of 256 bits.
-        lambda: _word(32),
-        re.compile(rb"[A-Za-z0-9_-]{32}"),
-        "32 letters and digits",
-    ),
     re.compile(r"identity-admin"): _Kind(
         # keystone's bcrypt uses only the first 72 bytes
         lambda: _word(32),
@@ -119,6 +113,12 @@ _KINDS = {
         re.compile(rb"[^\x00-\x1f\x7f]{1,1024}"),
         "one line of text",
         todo="The cluster file names it in a service's settings. Write it into this file, with mode 600.",
+    ),
+    re.compile(r"[a-z-]+-key"): _Kind(
+        # Any other key: services use it as 256 bits.
+        lambda: _word(32),
+        re.compile(rb"[A-Za-z0-9_-]{32}"),
+        "32 letters and digits",
     ),
 }
 

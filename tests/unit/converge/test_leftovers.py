@@ -12,15 +12,13 @@ from quorate.design import Design, work_out
 from quorate.hosts import Result
 from quorate.hosts.facts import HostState, OwnFile
 from quorate.node.inspection import files as inspect_files
+from quorate.services import SERVICES
 from quorate.steps.removal import leftovers
 from quorate.steps.removal.leftovers import PLACES, RemoveAccounts, RemoveFiles
 from quorate.steps.step import Phase
 
 NODES = "cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: "
-WHOLE = (
-    "{database: , messaging: , identity: , image: , placement: , compute: , network: , block-storage: , "
-    "orchestration: , dashboard: }"
-)
+WHOLE = "{" + ", ".join(f"{name}: " for name in SERVICES) + "}"
 OPERATORS = (
     "/etc/glance/own.conf",
     "/etc/nagios/quorate-own.conf",

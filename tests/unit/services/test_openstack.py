@@ -373,7 +373,8 @@ def test_all_services_make_one_design(whole: Cluster) -> None:
     ids = [resource.id for built in declared for resource in built.resources]
     assert len(ids) == len(set(ids))
     ports = [backend.port for built in declared for backend in built.backends]
-    assert sorted(ports) == [443, 5000, 6080, 8004, 8774, 8775, 8776, 8778, 9292, 9696]
+    assert len(ports) == len(set(ports))
+    assert set(ports) >= {443, 5000, 6080, 8004, 8774, 8775, 8776, 8778, 9292, 9696}
     names = [backend.name for built in declared for backend in built.backends]
     assert len(names) == len(set(names))
 

@@ -10,6 +10,7 @@ slow_nodes             longer timeouts and intervals for nodes that may stall
 agents                 files of the resource agents, and settings for the units that they start
 node_programs          the package with Quorate's programs, and the files that start them
 own_settings           the rules for own settings of all services
+fingerprints           keeps `apply` from replacing a key of stored data
 ceph                   clients of a site's Ceph
 external_stores        what images and volumes on external stores have in common
 backup_schedule        the timers for backups of the database and the images

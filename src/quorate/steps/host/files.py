@@ -14,12 +14,14 @@ from quorate.hosts import Hosts, NewFile
 from quorate.hosts.facts import Request
 from quorate.hosts.pacemaker import COROSYNC
 from quorate.progress import Say
+from quorate.services.blocks import fingerprints
 from quorate.services.database import database_settings
 from quorate.services.database import mariadb as database
 from quorate.services.openstack import own_files
 from quorate.services.parts import File, Secret, Verifying
 from quorate.steps import marks
-from quorate.steps.step import Change, Phase, Planned, View
+from quorate.steps.obstacle import Obstacle
+from quorate.steps.step import Change, Phase, Planned, Step, View
 
 DRBD_FOLDER = "/etc/drbd.d/"
 OWN_FILES = node.program("tasks/own_files")
@@ -186,6 +188,21 @@ class WriteSqlClient(WriteFile):
     def wanted(self, view: View) -> bytes:
         """The content for the running server. One that starts later has the certificate."""
         return self.unverified if lacks_certificate(view) else self.content
+
+
+def obstacles(all_steps: Sequence[Step], view: View) -> Iterator[Obstacle]:
+    """Keys of stored data that would be replaced."""
+    for step in all_steps:
+        if isinstance(step, WriteFile) and step.path.startswith(fingerprints.FOLDER):
+            found = view[step.host].files.get(step.path)
+            if found and found.sha256 != hashlib.sha256(step.content).hexdigest():
+                yield Obstacle(
+                    step.host,
+                    f"the secret {step.path.removeprefix(fingerprints.FOLDER)} differs from the key in use, and "
+                    "couldn't decrypt the stored data",
+                    "Put the old key back into the state folder; `quorate backup extract` reads it from a backup. To "
+                    f"give that data up instead, delete {step.path} on each host.",
+                )
 
 
 def lacks_certificate(view: View) -> bool:

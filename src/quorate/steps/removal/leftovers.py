@@ -20,6 +20,7 @@ from quorate.hosts.facts import Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.node.inspection import disks as inspect_disks
 from quorate.progress import Say
+from quorate.services.blocks import fingerprints
 from quorate.services.compute import hypervisor
 from quorate.services.identity import ADMIN_SECRET, CREDENTIALS, TOKENS
 from quorate.services.messaging import rabbitmq
@@ -34,6 +35,7 @@ from quorate.steps.step import Phase, View
 PLACES = frozenset(
     {
         *(f"/etc/quorate/{folder}/*" for folder in ("backup", "bmc", "files", "messaging", "tls", "uwsgi")),
+        f"{fingerprints.FOLDER}*",
         "/etc/quorate/firewall.*",
         "/etc/quorate/haproxy.cfg",
         "/etc/quorate/image-paste.ini",
