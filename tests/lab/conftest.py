@@ -1,4 +1,4 @@
-"""Tests on real nodes. They share three clusters, and run in the order of their files.
+"""Tests on real nodes. They share three clusters, and run in the `ORDER` of their files.
 
 `site` has only a database, on nodes that start with Debian and sshd alone. `openstack` is examples/lab.yaml, on nodes
 with all packages. `reference` is examples/cloud-ceph.yaml in containers. Only one of these labs runs at a time, as two
@@ -22,10 +22,19 @@ import pytest
 QUORATE = Path(sys.executable).parent / "quorate"
 EXAMPLES = Path(__file__).parents[2] / "examples"
 CLUSTER_FILE = EXAMPLES / "database.yaml"
+ORDER = """
+    interrupted_apply lab twin apply links slow_probe two_primaries power_loss must_fail production recover backup
+    drills galera move_to_galera total_loss openstack planned_work wires converging volumes kernel_cloud
+    first_server stock_client takeover ceph_cloud key_manager ceph_cloud_faults ceph_cloud_programs ceph_restore
+    ceph_to_local_disks
+"""
+"""Files with the same lab follow each other, and those that change it for good come last. Others run at the end."""
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Marks the tests of this folder. Without root they are skipped."""
+    """Sorts and marks the tests of this folder. Without root they are skipped."""
+    ranks = {Path(__file__).with_name(f"test_{name}.py"): rank for rank, name in enumerate(ORDER.split())}
+    items.sort(key=lambda item: ranks.get(item.path, len(ranks)) if item.path.parent == Path(__file__).parent else -1)
     for item in items:
         if Path(__file__).parent in item.path.parents:
             item.add_marker("lab")

@@ -16,8 +16,8 @@ from quorate.services.blocks import ceph
 from quorate.verify.configuration import PREFIX
 
 from .conftest import Site, await_that
-from .test_5_total_loss import openstack
-from .test_8_cloud import _get, _written
+from .test_kernel_cloud import _get, _written
+from .test_total_loss import openstack
 
 
 @contextlib.contextmanager

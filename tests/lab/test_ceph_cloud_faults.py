@@ -15,8 +15,8 @@ from quorate.services.messaging import rabbitmq
 from quorate.services.network import ovn
 
 from .conftest import QUORATE, Site, await_that
-from .test_5_total_loss import openstack
 from .test_ceph_cloud import first
+from .test_total_loss import openstack
 
 pytestmark = pytest.mark.long
 

@@ -8,10 +8,10 @@ import pytest
 from quorate.drill.server.first import HOST
 
 from .conftest import Site
-from .test_5_total_loss import openstack
-from .test_8_cloud import OPTIONS
-from .test_8_stock_client import assert_clients_continue
 from .test_ceph_cloud import first
+from .test_kernel_cloud import OPTIONS
+from .test_stock_client import assert_clients_continue
+from .test_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 

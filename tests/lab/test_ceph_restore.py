@@ -10,9 +10,9 @@ from quorate.drill.server.first import HOST
 from quorate.lab import Lab
 
 from .conftest import Site, await_that
-from .test_5_total_loss import openstack
-from .test_8_cloud import _written
 from .test_ceph_cloud import first
+from .test_kernel_cloud import _written
+from .test_total_loss import openstack
 
 ID = ("-f", "value", "-c", "id")
 

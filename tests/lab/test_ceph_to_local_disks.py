@@ -3,8 +3,8 @@
 import pytest
 
 from .conftest import Site
-from .test_5_total_loss import openstack
 from .test_ceph_cloud import changed
+from .test_total_loss import openstack
 
 
 @pytest.mark.long

@@ -13,7 +13,7 @@ from quorate.services import front
 from quorate.services.blocks import node_programs
 
 from .conftest import EXAMPLES, Site, await_that, lab
-from .test_5_galera import assert_deleted_data_comes_back, evictions
+from .test_galera import assert_deleted_data_comes_back, evictions
 
 NODES = ("ctl1", "ctl2", "ctl3")
 WORST = ("power-loss", "--on", "all", "--during", "schema-change", "--one-out")

@@ -9,7 +9,7 @@ from quorate.cluster.loading import load
 from quorate.services.database import galera_eviction
 
 from .conftest import EXAMPLES, Site, assert_quick_without_changes, lab
-from .test_5_backup import await_copy, permit
+from .test_backup import await_copy, permit
 from .writing import create_table, rows, writing
 
 NODES = ("ctl1", "ctl2", "ctl3")

@@ -17,7 +17,7 @@ from quorate.cluster.loading import load
 from quorate.services.block_storage import initiator
 
 from .conftest import QUORATE, Site, await_that, lab
-from .test_6_openstack import stock_client
+from .test_openstack import stock_client
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 

@@ -13,7 +13,7 @@ import pytest
 
 from . import sniffer
 from .conftest import QUORATE, Site
-from .test_6_openstack import NODES, stock_client
+from .test_openstack import NODES, stock_client
 
 
 @contextmanager

@@ -18,7 +18,7 @@ from quorate.drill.probes.block_storage import BLOCKS
 from quorate.drill.server.first import HOST
 
 from .conftest import EXAMPLES, QUORATE, Site, await_that, lab
-from .test_5_total_loss import openstack
+from .test_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 

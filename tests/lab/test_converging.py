@@ -5,7 +5,7 @@ import json
 import pytest
 
 from .conftest import Site
-from .test_6_openstack import stock_client
+from .test_openstack import stock_client
 
 NODES = ("ctl1", "ctl2", "ctl3")
 
