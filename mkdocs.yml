@@ -17,6 +17,7 @@ nav:
       - compute-nodes.md
       - external-networks.md
       - ceph.md
+      - encrypted-volumes.md
       - settings.md
       - secrets.md
       - backup.md

@@ -1,8 +1,8 @@
 """Tests on real nodes. They share three clusters, and run in the `ORDER` of their files.
 
 `site` has only a database, on nodes that start with Debian and sshd alone. `openstack` is examples/lab.yaml, on nodes
-with all packages. `reference` is examples/cloud-ceph.yaml in containers. Only one of these labs runs at a time, as two
-would compete for the processors.
+with all packages. `reference` is examples/cloud-ceph.yaml with Barbican, in containers. Only one of these labs runs at
+a time, as two would compete for the processors.
 """
 
 import json
@@ -180,7 +180,9 @@ def openstack(request: pytest.FixtureRequest) -> Site:
 
 @pytest.fixture(scope="session")
 def _reference(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    for site in lab(tmp_path_factory.mktemp("ceph") / "cloud.yaml", EXAMPLES / "cloud-ceph.yaml"):
+    example = tmp_path_factory.mktemp("ceph") / "example.yaml"
+    example.write_text((EXAMPLES / "cloud-ceph.yaml").read_text().replace("services:\n", "services:\n  key-manager:\n"))
+    for site in lab(example.with_name("cloud.yaml"), example):
         site.quorate("demo", timeout=2300)
         yield site
 

@@ -272,6 +272,7 @@ class Services(Model):
     network: NetworkService | None = None
     block_storage: BlockStorage | None = Field(default=None, alias="block-storage")
     orchestration: Api | None = None
+    key_manager: Api | None = Field(default=None, alias="key-manager")
     dashboard: Api | None = None
 
     def declared(self) -> "dict[str, Database | Messaging | Api]":

@@ -230,6 +230,12 @@ class WrittenOrchestration(WrittenApi):
     ENGINE, NEEDS = "heat", ("database", "messaging", "identity")
 
 
+class WrittenKeyManager(WrittenApi):
+    """The key manager."""
+
+    ENGINE, NEEDS = "barbican", ("database", "identity")
+
+
 class WrittenDashboard(WrittenApi):
     """The dashboard."""
 
@@ -254,6 +260,7 @@ class WrittenServices(Written):
     network: Declared[WrittenNetworkService] = None
     block_storage: Declared[WrittenBlockStorage] = Field(default=None, alias="block-storage")
     orchestration: Declared[WrittenOrchestration] = None
+    key_manager: Declared[WrittenKeyManager] = Field(default=None, alias="key-manager")
     dashboard: Declared[WrittenDashboard] = None
 
     def apis(self) -> dict[str, WrittenApi]:

@@ -19,7 +19,7 @@ volume_backups  Cinder's backup service
 from dataclasses import replace
 
 from quorate.cluster.model import BlockStorage, Cluster, Services, Store, is_replicated
-from quorate.services import openstack
+from quorate.services import key_manager, openstack
 from quorate.services.block_storage import iscsi_targets, volume_backups
 from quorate.services.blocks import ceph, external_stores
 from quorate.services.blocks.own_settings import Default
@@ -134,6 +134,7 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
         "keystone_authtoken": openstack.authtoken(NAME, "cinder", cluster),
         "service_user": openstack.service_user(NAME, "cinder", cluster) | {"send_service_user_token": "true"},
         "nova": openstack.service_user(NAME, "cinder", cluster),
+        **key_manager.client(cluster),
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_concurrency": {"lock_path": "/run/cinder"},
         "oslo_messaging_notifications": {"driver": "noop"},

@@ -13,7 +13,7 @@ after_restore  makes Placement agree with Nova
 from dataclasses import replace
 
 from quorate.cluster.model import Cluster, Compute
-from quorate.services import openstack
+from quorate.services import key_manager, openstack
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.slow_nodes import request_limit
@@ -138,6 +138,7 @@ def settings(cluster: Cluster) -> Settings:
         # On every node. The brokers distribute the work among all of them.
         "conductor": {"workers": Default("2")},
         "scheduler": {"workers": Default("2")},
+        **key_manager.client(cluster),
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_concurrency": {"lock_path": "/run/nova"},
         "oslo_messaging_notifications": {"driver": "noop"},

@@ -9,7 +9,7 @@ A compute node isn't a member of the cluster. So systemd runs its programs, and 
 from collections.abc import Iterator
 
 from quorate.cluster.model import Cluster
-from quorate.services import compute, messaging, network, openstack
+from quorate.services import compute, key_manager, messaging, network, openstack
 from quorate.services.block_storage import initiator
 from quorate.services.blocks import ceph, external_stores, node_programs
 from quorate.services.blocks.node_programs import launcher
@@ -116,6 +116,7 @@ def settings(host: str, cluster: Cluster) -> Settings:
         "neutron": shared["placement"],
         "libvirt": migration.settings(host, cluster)
         | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
+        **key_manager.client(cluster),
         "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},
     }

@@ -21,7 +21,7 @@ no acknowledged write is dropped.
 from dataclasses import replace
 
 from quorate.cluster.model import Cluster, Image, Use
-from quorate.services import front, openstack
+from quorate.services import front, key_manager, openstack
 from quorate.services.blocks import ceph, external_stores
 from quorate.services.blocks.backup_schedule import image_schedule
 from quorate.services.blocks.before_stop import before_stop
@@ -256,6 +256,7 @@ def settings(image: Image, cluster: Cluster) -> Settings:
         "database": openstack.sql(NAME, "glance", cluster),
         "keystone_authtoken": openstack.authtoken(NAME, "glance", cluster),
         "paste_deploy": {"flavor": "keystone", "config_file": PASTE},
+        **key_manager.client(cluster),
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_concurrency": {"lock_path": "/run/glance"},
         # No program reads notifications, and they would fill a quorum queue.

@@ -1,0 +1,71 @@
+"""Key manager: Barbican's API on every node. Its secrets are in SQL, encrypted with `KEY`.
+
+The API makes new keys itself, so it needs no worker and no broker.
+"""
+
+import base64
+
+from quorate.cluster.model import Api, Cluster
+from quorate.services import openstack
+from quorate.services.blocks.fingerprints import fingerprint
+from quorate.services.declaration import Declaration
+from quorate.services.openstack import Program, Service, Settings
+from quorate.services.parts import Endpoint, Part, Secret
+
+NAME = "key-manager"
+PORT = 9311
+KEY = "key-manager-key"
+"""The secret that replaces Barbican's default key, which is public."""
+
+
+class FernetKey(Secret):
+    """A key of 32 bytes in Base64."""
+
+    def spell(self, value: bytes) -> bytes:
+        """The value as written into the file."""
+        return base64.urlsafe_b64encode(value)
+
+
+def blueprint(key_manager: Api, cluster: Cluster) -> Part:
+    """Barbican on the nodes of `on`."""
+    migrate = ("barbican-manage", "db", "upgrade")
+    revisions = "/usr/lib/python3/dist-packages/barbican/model/migration/alembic_migrations/versions"
+    url = openstack.public_url(PORT, cluster)
+    service = Service(
+        name=NAME,
+        project="barbican",
+        config="/etc/barbican/barbican.conf",
+        settings={
+            "DEFAULT": {**openstack.LOGGING, "host_href": url},
+            "database": openstack.sql(NAME, "barbican", cluster),
+            "keystone_authtoken": openstack.authtoken(NAME, "barbican", cluster),
+            "oslo_middleware": openstack.BEHIND_FRONT,
+            "queue": {"enable": "false"},
+            "simple_crypto_plugin": {"kek": (FernetKey(KEY),)},
+        },
+        programs=(Program("api", "barbican-api.service", "barbican-api", "/usr/bin/barbican-wsgi-api", port=PORT),),
+        files=(fingerprint(KEY),),
+        schemas=(openstack.schema(NAME, "barbican", key_manager.on, migrate, "barbican", revisions),),
+        endpoints=(Endpoint(NAME, "barbican", "Key manager", url),),
+        accounts=(openstack.account(NAME, "barbican"),),
+        needs_tables=True,  # it connects at its start
+    )
+    return openstack.blueprint(service, key_manager.on, cluster)
+
+
+def client(cluster: Cluster) -> Settings:
+    """The sections for a service that keeps keys in Barbican (castellan); none in a cluster without it."""
+    if not cluster.services.key_manager:
+        return {}
+    return {
+        "key_manager": {"backend": "barbican"},
+        "barbican": {
+            "barbican_endpoint": openstack.public_url(PORT, cluster),
+            "barbican_api_version": "v1",
+            "auth_endpoint": f"{openstack.public_url(5000, cluster)}/v3",
+            "verify_ssl_path": openstack.CA,
+        },
+    }
+
+
+DECLARATION = Declaration(blueprint, cache_user="barbican")
