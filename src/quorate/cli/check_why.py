@@ -8,7 +8,7 @@ from quorate.errors import InputError
 from quorate.proof.evidence import Evidence
 from quorate.proof.evidence.pacemaker import FOREVER
 from quorate.proof.scheduler.scores import has_recorded_state
-from quorate.proof.scheduler.why import Answer, Place, Reason, explain
+from quorate.proof.scheduler.why import Answer, Place, Reason, explain, score_text
 
 
 def why(evidence: Evidence, resource: str, node: str | None, form: str) -> str:
@@ -46,7 +46,7 @@ def _verdict(place: Place, answer: Answer) -> str:
     runs = place.node in answer.on
     if place.score is None:
         return "it runs here." if runs else "the scheduler doesn't consider this node."
-    worth = f"score {_number(place.score)}"
+    worth = f"score {score_text(place.score)}"
     if place.score == -FOREVER:
         unknown = "" if place.reasons or answer.reasons else " Resources that must run with it may forbid this node."
         verdict = "it runs here, but must leave" if runs else "it can't run here"
@@ -71,7 +71,7 @@ def _data(answer: Answer) -> dict[str, Any]:
         "nodes": [
             {
                 "node": each.node,
-                "score": None if each.score is None else _number(each.score),
+                "score": None if each.score is None else score_text(each.score),
                 "can_run": each.score is not None and each.score > -FOREVER,
                 "reasons": [_reason(reason) for reason in each.reasons],
             }
@@ -82,7 +82,3 @@ def _data(answer: Answer) -> dict[str, Any]:
 
 def _reason(reason: Reason) -> dict[str, str]:
     return {"code": reason.code, "text": reason.text, "todo": reason.todo}
-
-
-def _number(value: float) -> str:
-    return f"{'-' if value < 0 else ''}INFINITY" if abs(value) == FOREVER else f"{value:g}"

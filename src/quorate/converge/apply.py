@@ -17,8 +17,8 @@ from quorate.converge.summary import by_host
 from quorate.design.model import Design
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
-from quorate.hosts.facts import HostState, Request
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.facts import Request
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.operations import moving, to_galera
 from quorate.progress import Progress, Say
 from quorate.steps.data import migrations
@@ -121,7 +121,7 @@ class Converging:
         """
         answers = await inspect_hosts(self._hosts, self._requests)
         raise_any(answers.values())
-        return {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+        return states_of(answers)
 
     def _refuse_obstacles(self, view: View, *, changed: bool = False) -> None:
         found = [

@@ -22,7 +22,7 @@ from quorate.design.model import Design, HostDesign
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
-from quorate.hosts.inspection import inspect_host, inspect_hosts
+from quorate.hosts.inspection import inspect_host, inspect_hosts, states_of
 from quorate.hosts.waiting import until
 from quorate.progress import Progress, Say
 from quorate.services import compute
@@ -107,8 +107,7 @@ async def look(hosts: Hosts, design: Design) -> dict[str, str]:
 
 async def _lists(hosts: Hosts, step: Register) -> dict[str, HostState]:
     """The state of the hosts with the SQL server, as far as they answer."""
-    answers = await inspect_hosts(hosts, step.requests())
-    return {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+    return states_of(await inspect_hosts(hosts, step.requests()))
 
 
 @dataclass

@@ -7,8 +7,7 @@ from collections.abc import AsyncIterator
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts, pacemaker
-from quorate.hosts.facts import HostState
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.pacemaker import ClusterStatus, Failure
 from quorate.progress import Say
 from quorate.services.parts import Clone, Primitive
@@ -63,8 +62,7 @@ async def _watch(design: Design, hosts: Hosts, say: Say) -> None:
     resource = ""
     while True:
         await asyncio.sleep(INTERVAL)
-        answers = await inspect_hosts(hosts, dict.fromkeys(design.hosts, pacemaker.STATUS))
-        view = {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+        view = states_of(await inspect_hosts(hosts, dict.fromkeys(design.hosts, pacemaker.STATUS)))
         failure = find(status) if (status := pacemaker.quorate_status(view)) else None
         before, resource = resource, failure.operation.removesuffix(START) if failure else ""
         if status is None or not resource or resource != before:

@@ -37,6 +37,11 @@ from quorate.hosts.ssh import Host, Hosts
 PROGRAM = node.program("inspection/host")
 
 
+def states_of(answers: Mapping[str, HostState | HostError]) -> dict[str, HostState]:
+    """The answers of `inspect_hosts` without its errors."""
+    return {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+
+
 async def inspect_hosts(hosts: Hosts, requests: Mapping[str, Request]) -> dict[str, HostState | HostError]:
     """Inspects all hosts in `requests` in parallel. A failed inspection gives its HostError."""
 

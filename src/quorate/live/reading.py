@@ -6,7 +6,7 @@ from quorate.design.model import Design, ServiceDesign
 from quorate.errors import HostError
 from quorate.hosts import Hosts, pacemaker
 from quorate.hosts.facts import HostState, Request
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.pacemaker import ClusterStatus, Member
 from quorate.live import backups, brokers
 from quorate.live.copies import lone_writers
@@ -62,7 +62,7 @@ async def read(hosts: Hosts, design: Design) -> State:
 
 def interpret(answers: Mapping[str, HostState | HostError], design: Design) -> State:
     """Combines the answers of the nodes. Pure."""
-    states = {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+    states = states_of(answers)
     status = pacemaker.best_status(states)
     known = status or pacemaker.ClusterStatus("")
     resources = tuple(

@@ -31,9 +31,9 @@ from lxml import etree
 from quorate.design.model import Design
 from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts, pacemaker
-from quorate.hosts.facts import DrbdState, HostState
+from quorate.hosts.facts import DrbdState
 from quorate.hosts.generations import Generations, Relation
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.node.agents import fence_peer
 from quorate.progress import Say
 from quorate.services.blocks.replicated_filesystem import clone_id
@@ -82,7 +82,7 @@ async def examine(hosts: Hosts, design: Design, volume: Volume, keep: str) -> De
     """What it means to continue with the copy of `keep`. Raises Refused if that isn't needed or not safe."""
     (other,) = set(volume.hosts) - {keep}
     answers = await inspect_hosts(hosts, dict.fromkeys(design.hosts, pacemaker.STATUS_AND_CIB))
-    states = {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+    states = states_of(answers)
     status = pacemaker.quorate_status(states)
     if status is None or status.cib is None:
         raise Refused("the cluster has no quorum", where=volume.name, todo="Start more nodes first.")
@@ -210,7 +210,7 @@ async def _until_unpromoted(hosts: Hosts, design: Design, volume: Volume, node: 
         async with asyncio.timeout(LIMIT):
             while True:
                 answers = await inspect_hosts(hosts, {node: pacemaker.STATUS})
-                states = {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+                states = states_of(answers)
                 status = pacemaker.best_status(states)
                 for each in status.instances if status else ():
                     if (each.id, each.node, each.role, each.failed) == wanted:

@@ -29,7 +29,7 @@ from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts, pacemaker
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.idle import wait_until_idle
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.streams import Stream, stream
 from quorate.node.backups import final_copy
 from quorate.progress import Say
@@ -189,8 +189,7 @@ class MoveDatabase:
 
 async def _look(hosts: Hosts, design: Design) -> dict[str, HostState]:
     """The cluster's state, according to the hosts that answer."""
-    answers = await inspect_hosts(hosts, dict.fromkeys(design.hosts, pacemaker.STATUS_AND_CIB))
-    return {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+    return states_of(await inspect_hosts(hosts, dict.fromkeys(design.hosts, pacemaker.STATUS_AND_CIB)))
 
 
 async def _run(do: str, hosts: Hosts, name: str) -> None:

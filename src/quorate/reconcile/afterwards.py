@@ -9,8 +9,8 @@ from quorate.converge.apply import raise_any, run
 from quorate.design.model import Design
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
-from quorate.hosts.facts import HostState, Request
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.facts import Request
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.operations import tasks
 from quorate.progress import Progress, Say
 from quorate.reconcile import restored_accounts
@@ -73,7 +73,7 @@ async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], by
         requests[host.name] |= step.requests()[host.name]
     answers = await inspect_hosts(hosts, requests)
     raise_any([answers[host.name]])  # others may be off
-    view = {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+    view = states_of(answers)
     for step in steps:
         if step.differs(view):
             await run(step, hosts, view, say)

@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterator
 
 from quorate.proof.evidence import Evidence, HostFacts, Spot
+from quorate.proof.evidence.corosync import is_address
 from quorate.proof.evidence.kinds import FILESYSTEMS
 from quorate.proof.evidence.pacemaker import value
 from quorate.proof.lint.addresses import floating
@@ -128,7 +129,7 @@ def services_need_no_resolver(evidence: Evidence) -> Found:
         known = set((file.text or "").split()) if (file := host.files.get("/etc/hosts")) else set()
         for match in _URL.finditer(text):
             for name in hosts_of(match["url"]):
-                if not _address(name) and name != "localhost" and name not in known:
+                if not is_address(name) and name != "localhost" and name not in known:
                     yield Hit(Spot(host.name, 0, path), f"`{match['key']}` in {path} has the host name `{name[:60]}`")
 
 
@@ -195,13 +196,5 @@ def hosts_of(url: str) -> list[str]:
     return [re.sub(r":\d+$", "", each).strip("[]") for each in found if each]
 
 
-def _address(text: str) -> bool:
-    try:
-        ipaddress.ip_address(text)
-    except ValueError:
-        return False
-    return True
-
-
 def _loopback(text: str) -> bool:
-    return text == "localhost" or (_address(text) and ipaddress.ip_address(text).is_loopback)
+    return text == "localhost" or (is_address(text) and ipaddress.ip_address(text).is_loopback)

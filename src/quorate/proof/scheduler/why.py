@@ -148,7 +148,7 @@ class _Explanation:
             yield from self._waits_for()
         if promoted := self.decision.running.promoted.get(self.id):
             scores = [self.decision.promotion.get((self.id, node)) for node in promoted]
-            known = ", ".join(_number(each) for each in scores if each is not None)
+            known = ", ".join(score_text(each) for each in scores if each is not None)
             more = f", by its promotion score of {known}" if known else ""
             yield Reason("promotion", f"it is promoted on {', '.join(promoted)}{more}")
 
@@ -211,11 +211,11 @@ class _Explanation:
             return (
                 Reason("ban", f"{by} forbids {what}", todo)
                 if value == -FOREVER
-                else Reason("location", f"{by} makes {what} less preferred, with {_number(value)}", todo)
+                else Reason("location", f"{by} makes {what} less preferred, with {score_text(value)}", todo)
             )
         if value == 0:
             return Reason("location", f"{by} allows {what}", todo)
-        return Reason("location", f"{by} prefers {what}, with {_number(value)}", todo)
+        return Reason("location", f"{by} prefers {what}, with {score_text(value)}", todo)
 
     def _neighbours(self) -> Iterator[tuple[str, Reason]]:
         """Resources that must, should or must not run on the same node."""
@@ -235,7 +235,7 @@ class _Explanation:
                     yield node, Reason("colocation", f"it must not run with {other} ({each.id}), which is here")
                 elif node in others:
                     verb = "should" if each.score > 0 else "should not"
-                    worth = "" if each.score == FOREVER else f", with {_number(each.score)}"
+                    worth = "" if each.score == FOREVER else f", with {score_text(each.score)}"
                     verb = "must" if each.score == FOREVER else verb
                     yield node, Reason("colocation", f"it {verb} run with {other} ({each.id}), which is here{worth}")
         yield from self._group()
@@ -267,10 +267,11 @@ class _Explanation:
                 when = f" at {failure.since:%Y-%m-%d %H:%M} UTC" if failure.since else ""
                 text += f" ({failure.action}{when}: {failure.result})"
             if count >= threshold:
-                text += f", and migration-threshold={_number(threshold)} allows no further try"
+                text += f", and migration-threshold={score_text(threshold)} allows no further try"
             todo = f"crm_resource --cleanup --resource {self.id} --node {node}"
             yield node, Reason("failures", text, todo)
 
 
-def _number(value: float) -> str:
+def score_text(value: float) -> str:
+    """A score as Pacemaker writes it."""
     return f"{'-' if value < 0 else ''}INFINITY" if abs(value) == FOREVER else f"{value:g}"

@@ -15,12 +15,20 @@ cinder-volume. Servers write through the address only, so a failover takes as lo
   opened, and LVM never looks into the logical volume under DRBD, which has the same content.
 """
 
+from dataclasses import replace
+
 from quorate.cluster.model import BlockStorage, Cluster
 from quorate.services.block_storage import initiator
 from quorate.services.blocks.agents import python_agent
 from quorate.services.blocks.floating_address import floating_address
 from quorate.services.blocks.links import network_of
-from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_id, replicated_filesystem, with_primary
+from quorate.services.blocks.replicated_filesystem import (
+    clone_id,
+    filesystem_id,
+    numbered,
+    replicated_filesystem,
+    with_primary,
+)
 from quorate.services.openstack.volume_placement import placement
 from quorate.services.parts import (
     File,
@@ -110,23 +118,8 @@ def settings(block_storage: BlockStorage) -> dict[str, str]:
 
 def volume(block_storage: BlockStorage, cluster: Cluster) -> Volume:
     """The volume with the group. It is always the fourth one of a cluster, even without the others."""
-    assert block_storage.size, "the defaults set a size for the store `drbd`"
-    first, second = block_storage.on
-    return Volume(
-        name=VOLUME,
-        hosts=(first, second),
-        device="/dev/drbd3",
-        backing={host: cluster.nodes[host].data for host in block_storage.on},
-        size=block_storage.size,
-        minor=3,
-        port=7791,
-        mountpoint=SAVED,
-        filesystem="ext4",
-        owner="root:root",
-        # rtslib doesn't flush the file.
-        mount_options="noatime,sync",
-        group=GROUP,
-    )
+    plain = numbered(3, VOLUME, block_storage, SAVED, "root", cluster)
+    return replace(plain, mount_options="noatime,sync", group=GROUP)  # rtslib doesn't flush the file
 
 
 def _targets() -> Primitive:

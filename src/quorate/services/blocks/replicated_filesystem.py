@@ -14,7 +14,7 @@ can't be killed. A monitor that reads from the disk isn't an alternative: it wou
 or need a long time-out.
 """
 
-from quorate.cluster.model import Cluster, Use
+from quorate.cluster.model import BlockStorage, Cluster, Database, Image, Messaging, Use
 from quorate.services.blocks.agents import python_agent, shell_agent
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.only_on import only_on
@@ -42,7 +42,27 @@ PROMOTE_TIMEOUT = 90
 FENCE_DEADLINE = 60
 """Seconds after which the handler gives up. Pacemaker waits longer, so that the reason reaches the journal."""
 
+OnVolume = Database | Messaging | Image | BlockStorage
+FIRST_PORT = 7788
 HANDLER = "/usr/lib/quorate/fence-peer"
+
+
+def numbered(number: int, name: str, service: OnVolume, mountpoint: str, owner: str, cluster: Cluster) -> Volume:
+    """A service's volume. Its number gives its device and port, and is the same in all clusters."""
+    assert service.size, "the defaults set a size for a service on DRBD"
+    first, second = service.on
+    return Volume(
+        name=name,
+        hosts=(first, second),
+        device=f"/dev/drbd{number}",
+        backing={host: cluster.nodes[host].data for host in service.on},
+        size=service.size,
+        minor=number,
+        port=FIRST_PORT + number,
+        mountpoint=mountpoint,
+        filesystem="ext4",
+        owner=f"{owner}:{owner}",
+    )
 
 
 def clone_id(volume: str) -> str:

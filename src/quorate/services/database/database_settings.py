@@ -1,10 +1,10 @@
 """The site's own settings of MariaDB: variables by their names in the server.
 
-They are in two files. A running server accepts most variables, and `apply` sets them there (`converge.databases`), so a
-change causes no outage. The others need a restart, so the operator chooses its time.
+They are in two files. A running server accepts most variables, and `apply` sets them there (`steps.data.databases`), so
+a change causes no outage. The others need a restart, so the operator chooses its time.
 
 A server doesn't start with a name or a value that it doesn't accept, and this would show in the next failover. So
-unknown names are refused here, and the hosts test the files before they use them (`converge.files`).
+unknown names are refused here, and the hosts test the files before they use them (`steps.host.files`).
 """
 
 import re

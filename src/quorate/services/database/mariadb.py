@@ -22,6 +22,8 @@ MariaDB notices after 20 s that a client's node is down (`tcp_keepalive_time` an
 two hours, in which the rows that the client has changed last stay locked for all others.
 """
 
+from dataclasses import replace
+
 from quorate.cluster.model import Cluster, Database
 from quorate.services.blocks.agents import UNIT_SECTION, python_agent, restart_once
 from quorate.services.blocks.backup_schedule import schedule
@@ -32,6 +34,7 @@ from quorate.services.blocks.replicated_filesystem import (
     PROMOTED,
     clone_id,
     filesystem_id,
+    numbered,
     replicated_filesystem,
     with_primary,
 )
@@ -142,32 +145,11 @@ def started_first(cluster: Cluster) -> tuple[str, ...]:
 
 def volume(database: Database, cluster: Cluster) -> Volume:
     """The volume with the data. It is always the first one of a cluster: minor 0, DRBD's first port."""
-    first, second = database.on
-    return Volume(
-        name=NAME,
-        hosts=(first, second),
-        device="/dev/drbd0",
-        backing={host: cluster.nodes[host].data for host in database.on},
-        size=database.size,
-        minor=0,
-        port=7788,
-        mountpoint=DATA,
-        filesystem="ext4",
-        owner="mysql:mysql",
-        # Root can log in through the unix socket only. No anonymous user, no test database (mariadb-install-db(1)).
-        # Without `--auth-root-socket-user`, the account of `--user` would get all privileges, too.
-        initialise=(
-            (
-                "mariadb-install-db",
-                "--user=mysql",
-                f"--datadir={DATA}",
-                "--auth-root-authentication-method=socket",
-                "--auth-root-socket-user=root",
-                "--skip-test-db",
-                "--skip-name-resolve",
-            ),
-        ),
-    )
+    # Root can log in through the unix socket only. No anonymous user, no test database (mariadb-install-db(1)).
+    # Without `--auth-root-socket-user`, the account of `--user` would get all privileges, too.
+    root = ("--auth-root-authentication-method=socket", "--auth-root-socket-user=root")
+    new = ("mariadb-install-db", "--user=mysql", f"--datadir={DATA}", *root, "--skip-test-db", "--skip-name-resolve")
+    return replace(numbered(0, NAME, database, DATA, "mysql", cluster), initialise=(new,))
 
 
 def server(agent: str, cluster: Cluster) -> Primitive:

@@ -28,7 +28,7 @@ from quorate.services.blocks.before_stop import before_stop
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.own_settings import Default
-from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_id, replicated_filesystem
+from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_id, numbered, replicated_filesystem
 from quorate.services.database import mariadb as database
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service, Settings
@@ -132,21 +132,7 @@ def blueprint(image: Image, cluster: Cluster) -> Part:
 
 def volume(image: Image, cluster: Cluster) -> Volume:
     """The volume with the images. It is always the third one of a cluster, even without a second."""
-    assert image.size, "the defaults set a size for the store `drbd`"
-    first, second = image.on
-    return Volume(
-        name=NAME,
-        hosts=(first, second),
-        device="/dev/drbd2",
-        backing={host: cluster.nodes[host].data for host in image.on},
-        size=image.size,
-        minor=2,
-        port=7790,
-        mountpoint=MOUNT,
-        filesystem="ext4",
-        owner="glance:glance",
-        mount_options="noatime,sync",
-    )
+    return replace(numbered(2, NAME, image, MOUNT, "glance", cluster), mount_options="noatime,sync")
 
 
 def _drain(image: Image, cluster: Cluster) -> Part:

@@ -43,6 +43,7 @@ from quorate.services.blocks.replicated_filesystem import (
     PROMOTED,
     clone_id,
     filesystem_id,
+    numbered,
     replicated_filesystem,
     with_primary,
 )
@@ -79,7 +80,7 @@ That isn't a failure of the broker. Its monitor reports it as degraded until it 
 During a start Pacemaker begins nothing else, not even a takeover, so a shorter time would help other services. But then
 every start would leave such a record.
 """
-VOLUME_MINOR, VOLUME_PORT = 1, 7789
+VOLUME_MINOR = 1
 
 
 def blueprint(messaging: Messaging, cluster: Cluster) -> Part:
@@ -95,20 +96,7 @@ def blueprint(messaging: Messaging, cluster: Cluster) -> Part:
 
 def volume(messaging: Messaging, cluster: Cluster) -> Volume:
     """The volume with the single broker's data."""
-    assert messaging.size is not None, "the defaults set a size for a single broker"
-    first, second = messaging.on
-    return Volume(
-        name=NAME,
-        hosts=(first, second),
-        device=f"/dev/drbd{VOLUME_MINOR}",
-        backing={host: cluster.nodes[host].data for host in messaging.on},
-        size=messaging.size,
-        minor=VOLUME_MINOR,
-        port=VOLUME_PORT,
-        mountpoint=rabbitmq.DATA,
-        filesystem="ext4",
-        owner="rabbitmq:rabbitmq",
-    )
+    return numbered(VOLUME_MINOR, NAME, messaging, rabbitmq.DATA, "rabbitmq", cluster)
 
 
 def peers(services: Mapping[str, ServiceDesign]) -> dict[str, str]:

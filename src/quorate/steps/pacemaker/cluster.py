@@ -14,7 +14,7 @@ from quorate.errors import HostError, Refused
 from quorate.hosts import CommandFailed, Host, Hosts, pacemaker
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.idle import wait_until_idle
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.pacemaker import COROSYNC, DAEMONS, PACEMAKER
 from quorate.hosts.waiting import Patience
 from quorate.progress import Say
@@ -309,5 +309,4 @@ def _elements(root: Element) -> dict[str, bytes]:
 
 async def _inspect(hosts: Hosts, names: tuple[str, ...]) -> dict[str, HostState]:
     """The state of the hosts that answer."""
-    answers = await inspect_hosts(hosts, dict.fromkeys(names, pacemaker.STATUS_AND_CIB))
-    return {name: answer for name, answer in answers.items() if isinstance(answer, HostState)}
+    return states_of(await inspect_hosts(hosts, dict.fromkeys(names, pacemaker.STATUS_AND_CIB)))

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 
 from quorate.design.model import Design
 from quorate.hosts import Host, Hosts
-from quorate.hosts.facts import HostState, Request
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.facts import Request
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.node.galera import aside as galera_aside
 from quorate.node.inspection.sql import ASIDE
 from quorate.progress import Say
@@ -81,7 +81,7 @@ async def look(hosts: Hosts, design: Design, names: tuple[str, ...]) -> list[Asi
     """Everything that is set aside on the hosts with these names, as far as they answer."""
     servers = design.services[database.NAME].servers if database.NAME in design.services else {}
     answers = await inspect_hosts(hosts, {name: REQUEST | Request(galera=servers.get(name, "")) for name in names})
-    return find(design, {name: answer for name, answer in answers.items() if isinstance(answer, HostState)})
+    return find(design, states_of(answers))
 
 
 async def set_aside(server: Host, names: list[str]) -> None:

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 from quorate.cluster.model import Cluster, Store
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.waiting import until
 from quorate.progress import Progress
 from quorate.services import compute
@@ -58,7 +58,7 @@ async def failures(hosts: Hosts, cluster: Cluster) -> list[str]:
     if not stores or not database:
         return []
     answers = await inspect_hosts(hosts, dict.fromkeys(database.on, Request(cinder="cinder")))
-    sql = sql_state({name: answer for name, answer in answers.items() if isinstance(answer, HostState)})
+    sql = sql_state(states_of(answers))
     return [
         f"{PROGRAMS[key]} is down in Cinder: it is still starting, or can't use its store ({store.kind}). "
         f"`journalctl -u {PROGRAMS[key]}` on the node with the resource {VOLUME_SERVICE} shows the reason."
