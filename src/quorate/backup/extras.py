@@ -9,7 +9,7 @@ from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.live import active_on
 from quorate.progress import Progress
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.image import MOUNT, NAME, TYPES
 from quorate.site import Site
 from quorate.steps.data.databases import CLIENT
@@ -62,7 +62,7 @@ async def restore_images(site: Site, target: Target, key: bytes, shown: Progress
 
 async def _listed(site: Site, hosts: Hosts) -> list[str]:
     """The IDs of the images that the running database lists."""
-    active = await active_on(hosts, site.design, database.NAME)
+    active = await active_on(hosts, site.design, mariadb.NAME)
     command = (*CLIENT, "--skip-column-names", "--batch", "--execute")
     return (await (await hosts.host(active)).run(*command, IMAGES)).stdout.split()
 

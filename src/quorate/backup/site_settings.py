@@ -14,7 +14,7 @@ from quorate.errors import HostError, QuorateError
 from quorate.hosts.ssh import Host
 from quorate.live import active_on, backups
 from quorate.progress import Progress
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.site import Site, own_files
 
 SAVED = "backup-settings.sha256"
@@ -54,7 +54,7 @@ def save_if_outdated(site: Site, shown: Progress) -> str:
     async def send(target: Target) -> None:
         path = f"{site.cluster.name}{settings.SUFFIX}/{catalogue.new_name()}"
         async with site.hosts() as hosts:
-            await save(site, await hosts.host(await active_on(hosts, site.design, database.NAME)), target, path, shown)
+            await save(site, await hosts.host(await active_on(hosts, site.design, mariadb.NAME)), target, path, shown)
 
     if is_outdated(site):
         try:

@@ -15,7 +15,7 @@ from quorate.hosts import Host, Hosts
 from quorate.live import active_on
 from quorate.progress import Silent
 from quorate.services import image
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.site import Site
 from quorate.steps.data.databases import CLIENT
 
@@ -83,7 +83,7 @@ class LabRebuilding:
         print(f"    {step}", file=sys.stderr)
 
     async def _server(self) -> Host:
-        return await self._hosts.host(await active_on(self._hosts, self._site.design, database.NAME))
+        return await self._hosts.host(await active_on(self._hosts, self._site.design, mariadb.NAME))
 
     async def _quorate(self, *words: str) -> None:
         await own_commands.run(self._site.path, *words)

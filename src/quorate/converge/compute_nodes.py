@@ -27,7 +27,7 @@ from quorate.hosts.waiting import until
 from quorate.progress import Progress, Say
 from quorate.services import compute
 from quorate.services.compute.hypervisor import COMPUTE
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.steps import locks
 from quorate.steps.data.databases import HYPERVISORS, sql_state, why_no_sql
 from quorate.steps.host import hypervisors, programs
@@ -91,7 +91,7 @@ class Register:
 
 def registration(design: Design, names: Iterable[str]) -> Register:
     """The step that registers these compute nodes."""
-    return Register(tuple(names), design.services[compute.NAME].hosts, design.services[database.NAME].hosts)
+    return Register(tuple(names), design.services[compute.NAME].hosts, design.services[mariadb.NAME].hosts)
 
 
 async def look(hosts: Hosts, design: Design) -> dict[str, str]:

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator
 
 from quorate.services import front
 from quorate.services.blocks.replicated_filesystem import clone_id
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.parts import Clone, Order, Part, ServiceDesign, advisory
 
 
@@ -43,12 +43,12 @@ def _stops(service: ServiceDesign, whole: Part) -> Iterator[Order]:
 
     No volume waits for a service that waits for it, so the orders form no loop.
     """
-    if service.name == database.NAME:
+    if service.name == mariadb.NAME:
         return
     own = [each for each in service.resources if not service.volume or each != clone_id(service.volume)]
     for volume in whole.volumes:
-        if volume.name == database.NAME:
-            yield from (_stop_after(resource, database.SERVER, "start") for resource in own)
+        if volume.name == mariadb.NAME:
+            yield from (_stop_after(resource, mariadb.SERVER, "start") for resource in own)
         elif not service.volume:
             yield from (_stop_after(resource, clone_id(volume.name), "promote") for resource in own)
 

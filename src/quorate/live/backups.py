@@ -18,7 +18,7 @@ from quorate.services.blocks.backup_schedule import (
     SERVICE,
     VERIFIED_RESULT,
 )
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 
 LATE = 2
 """A backup is old after so many intervals: at least one was missed."""
@@ -32,7 +32,7 @@ RESULTS = {SERVICE: (RESULT, VERIFIED_RESULT), LOGS_SERVICE: (LOGS_RESULT,), IMA
 
 def hosts(design: Design) -> tuple[str, ...]:
     """The hosts with a schedule."""
-    service = design.services.get(database.NAME)
+    service = design.services.get(mariadb.NAME)
     return service.hosts if service and service.backup_every else ()
 
 
@@ -54,7 +54,7 @@ def read(texts: Mapping[str, Mapping[str, str]], path: str) -> dict[str, Backups
 
 def warnings(design: Design, state: State, now: float) -> list[str]:
     """What is wrong with the schedule, each a sentence. Hosts that can't be asked may know of a later backup."""
-    every = design.services[database.NAME].backup_every if hosts(design) else None
+    every = design.services[mariadb.NAME].backup_every if hosts(design) else None
     if not every:
         return []
     found = []

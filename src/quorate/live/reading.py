@@ -14,7 +14,7 @@ from quorate.live.state import NodeState, Replica, ResourceState, State
 from quorate.services import messaging
 from quorate.services.blocks.backup_schedule import IMAGES_RESULT, LOGS_RESULT, RESULT, VERIFIED_RESULT
 from quorate.services.blocks.links import DEAD, PREFIX
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.parts import AttributeRule, Primitive
 
 SCORE = "master-"
@@ -132,7 +132,7 @@ def _workers(name: str, design: Design) -> set[str]:
 
 def _apis(name: str, design: Design) -> set[str]:
     """The units of OpenStack services on a host, with those that systemd runs beside the APIs."""
-    services = [each for each in design.services.values() if each.name not in (database.NAME, messaging.NAME)]
+    services = [each for each in design.services.values() if each.name not in (mariadb.NAME, messaging.NAME)]
     return {unit for each in services if name in each.hosts for unit in each.units}
 
 

@@ -4,7 +4,7 @@
 
 moving           a replica that moves to another host
 to_galera        the database, from a volume into a Galera cluster
-rotation         the rotation of these keys
+rotation         the rotation of Identity's keys
 recovery         an operator's choice between two copies of a volume
 ovn_recovery     OVN's databases, after they have lost their majority for good
 broker_recovery  a new cluster of brokers, in the same case

@@ -9,7 +9,7 @@ marks      unfinished work on a host that the next run must complete
 locks      keeps commands of an interrupted run and of this one apart
 host       the system of one host
 storage    replicated volumes and external stores
-pacemaker  the cluster, and for the services that it runs
+pacemaker  the cluster, and the services that it runs
 data       the content of the database, the brokers and Identity
 removal    whatever has left the cluster file
 """

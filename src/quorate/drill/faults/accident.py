@@ -9,13 +9,13 @@ are blocked from just before that second on, so every acknowledged one must come
 from quorate.drill.faults.fault import Fault, Tools
 from quorate.drill.faults.targets import Target
 from quorate.errors import Refused
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 
 
 async def _back_up(tools: Tools, target: Target) -> None:
     assert tools.backups
-    if target.service != database.NAME:
-        raise Refused("only the database has backups", todo=f"Use `--on active:{database.NAME}`.")
+    if target.service != mariadb.NAME:
+        raise Refused("only the database has backups", todo=f"Use `--on active:{mariadb.NAME}`.")
     await tools.backups.make()
 
 

@@ -22,16 +22,16 @@ from quorate.errors import QuorateError
 from quorate.hosts.waiting import until
 from quorate.live.state import State
 from quorate.progress import Progress
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 
 
 def obstacle(fault: Fault, design: Design) -> str:
     """Why the cluster doesn't allow this overlap, as a clause; empty if it does."""
     if not fault.overlaps:
         return ""
-    if database.NAME not in design.services:
+    if mariadb.NAME not in design.services:
         return "the cluster has no database"
-    if fault.during == STATE_TRANSFER and fault.one_out and len(design.services[database.NAME].hosts) < 3:
+    if fault.during == STATE_TRANSFER and fault.one_out and len(design.services[mariadb.NAME].hosts) < 3:
         return "with one of two nodes out, no node is left to receive the data"
     return ""
 
@@ -117,9 +117,9 @@ async def prepared(
     if not drill.fault.overlaps:
         yield Overlap()
         return
-    active = state.active[database.NAME]
+    active = state.active[mariadb.NAME]
     assert active, "the cluster is ready"
-    others = [node for node in drill.design.services[database.NAME].hosts if node != active]
+    others = [node for node in drill.design.services[mariadb.NAME].hosts if node != active]
     out = max(reversed(others), key=lambda node: node not in target.nodes) if drill.fault.one_out else None
     async with contextlib.AsyncExitStack() as undo:
         kind = KINDS[drill.fault.during] if drill.fault.during else Work

@@ -14,7 +14,7 @@ from quorate.drill.faults import FAULTS, KILL, POWER_LOSS, Fault, Lost, overlap
 from quorate.drill.run.overlap import obstacle
 from quorate.drill.run.saved import DrillStep
 from quorate.drill.spec import Drill
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 
 MOVES = frozenset({"address", "certificate", "volume"})
 """The values of `Fault.service_needs` that exist only on a service's active node."""
@@ -79,7 +79,7 @@ def _is_crash(step: DrillStep) -> bool:
     """Whether a node or a server of the database is lost at once."""
     fault = FAULTS[step.fault]
     if fault is KILL:
-        return step.on.endswith(f":{database.NAME}")
+        return step.on.endswith(f":{mariadb.NAME}")
     return fault.lost is not Lost.NONE and overlap.can_overlap(fault) and not fault.targets_service
 
 

@@ -14,7 +14,7 @@ from quorate.drill.tools.own_commands import Command
 from quorate.drill.work.work import SCHEMA, TABLE, Work
 from quorate.errors import QuorateError
 from quorate.hosts.errors import last_lines
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.steps.step import Phase
 
 ROWS = 50_000
@@ -120,7 +120,7 @@ class Apply(_Interrupted):
     async def begin(self) -> None:
         """See `Work`."""
         drill, service = self.drill, self.service
-        file = database.SETTINGS if service.servers else f"/etc/drbd.d/{service.volume}.res"
+        file = mariadb.SETTINGS if service.servers else f"/etc/drbd.d/{service.volume}.res"
         for node in service.hosts:
             await (await drill.hosts.host(node)).run("tee", "--append", "--", file, input="# changed by a drill\n")
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from quorate.drill.spec import Drill, active_host
 from quorate.errors import HostError, QuorateError
 from quorate.hosts.waiting import until
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.parts import ServiceDesign
 from quorate.steps.data.databases import CLIENT
 
@@ -46,11 +46,11 @@ class Work:
     @property
     def service(self) -> ServiceDesign:
         """The database."""
-        return self.drill.design.services[database.NAME]
+        return self.drill.design.services[mariadb.NAME]
 
     async def sql(self, statements: str, node: str | None = None) -> str:
         """Runs SQL on a node, by default on the one that is active now. Raises HostError."""
-        host = await (self.drill.hosts.host(node) if node else active_host(self.drill, database.NAME))
+        host = await (self.drill.hosts.host(node) if node else active_host(self.drill, mariadb.NAME))
         return (await host.run(*CLIENT, "--batch", "--skip-column-names", input=statements, timeout=SQL_LIMIT)).stdout
 
     async def fill(self, rows: int) -> None:

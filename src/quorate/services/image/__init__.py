@@ -29,7 +29,7 @@ from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_id, numbered, replicated_filesystem
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.oslo import Own
@@ -112,7 +112,7 @@ def blueprint(image: Image, cluster: Cluster) -> Part:
             data = volume(image, cluster)
             # HAProxy connects to Glance on the nodes' own network.
             where = placement(NAME, cluster.networks_for(Use.SSH)[0], f"{NAME}-api", cluster)
-            when = database.promote_after_database(NAME, cluster)
+            when = mariadb.promote_after_database(NAME, cluster)
             constraints = Part(constraints=(*where, *when))
             storage = join([replicated_filesystem(data, cluster), constraints, _drain(image, cluster)])
             service = replace(
@@ -197,7 +197,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
         own=OWN,
         settings=settings(image, cluster),
         programs=(api,),
-        packages=(*client, *(database.IMAGE_BACKUP_PACKAGES if saved else ())),
+        packages=(*client, *(mariadb.IMAGE_BACKUP_PACKAGES if saved else ())),
         files=(
             File(PASTE, (PIPELINE,), restarts=(api.unit,)),
             launcher(ENTRY, "patches/image_api", restarts=(api.unit,)),

@@ -48,7 +48,7 @@ from quorate.services.blocks.replicated_filesystem import (
     with_primary,
 )
 from quorate.services.blocks.slow_nodes import interval, timeout
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.declaration import Declaration
 from quorate.services.messaging import rabbitmq, rabbitmq_settings
 from quorate.services.parts import (
@@ -179,7 +179,7 @@ def _single(messaging: Messaging, cluster: Cluster) -> Part:
                     with_primary(BROKER, NAME),
                     Order(f"{BROKER}-after-filesystem", first=filesystem_id(NAME), then=BROKER),
                     Order(f"{BROKER}-after-address", first=ADDRESS, then=BROKER, symmetrical=False),
-                    *database.promote_after_database(NAME, cluster),
+                    *mariadb.promote_after_database(NAME, cluster),
                     *_after_database(BROKER, cluster),
                 ),
             ),
@@ -195,7 +195,7 @@ def _after_database(resource: str, cluster: Cluster) -> tuple[Order, ...]:
 
     The orders don't apply to stops: a database that leaves a node must not wait for the broker to stop there.
     """
-    return tuple(advisory(first, resource) for first in database.started_first(cluster))
+    return tuple(advisory(first, resource) for first in mariadb.started_first(cluster))
 
 
 def _broker(cluster: Cluster) -> Primitive:

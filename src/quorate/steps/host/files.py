@@ -15,8 +15,7 @@ from quorate.hosts.facts import Request
 from quorate.hosts.pacemaker import COROSYNC
 from quorate.progress import Say
 from quorate.services.blocks import fingerprints
-from quorate.services.database import database_settings
-from quorate.services.database import mariadb as database
+from quorate.services.database import database_settings, mariadb
 from quorate.services.openstack import own_files
 from quorate.services.parts import File, Secret, Verifying
 from quorate.steps import marks
@@ -30,7 +29,7 @@ TESTED = "/run/quorate-mariadb.cnf"
 TOLD_BY_MARK = (COROSYNC,)
 """Daemons that reload their files without systemd. Neither a start nor a reload of the unit shows that they did."""
 
-READERS = {database.CERTIFICATE: database.UNIT}
+READERS = {mariadb.CERTIFICATE: mariadb.UNIT}
 """Daemons that reload only this file without a restart."""
 CERTIFICATE_VARIABLE = "ssl_cert"
 """MariaDB's variable with the path of its certificate."""

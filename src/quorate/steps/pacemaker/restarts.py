@@ -22,7 +22,7 @@ from quorate.hosts.ssh import Host
 from quorate.hosts.waiting import Patience, pause
 from quorate.progress import Say
 from quorate.services import front, identity
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.parts import ServiceDesign
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.pacemaker import balancing
@@ -246,7 +246,7 @@ class RestartUnreachable:
     @property
     def outage(self) -> str:
         """The effect on clients, as a clause."""
-        name = "the database" if self.service.name == database.NAME else self.service.name
+        name = "the database" if self.service.name == mariadb.NAME else self.service.name
         return f"{name} is unreachable for the time of one restart"
 
     @property
@@ -254,7 +254,7 @@ class RestartUnreachable:
         """The restarts of the services that use it, as a sentence. The resources of API services have the database's
         address as a parameter, so Pacemaker restarts them when it changes.
         """
-        if self.service.name == database.NAME:
+        if self.service.name == mariadb.NAME:
             return "Pacemaker restarts all API services at the same time."
         return "Services that use it can't reach it until their own restart, later in this run."
 

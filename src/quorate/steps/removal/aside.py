@@ -15,7 +15,7 @@ from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.node.galera import aside as galera_aside
 from quorate.node.inspection.sql import ASIDE
 from quorate.progress import Say
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.steps.data import databases
 from quorate.steps.step import View
 from quorate.steps.storage import volumes
@@ -59,7 +59,7 @@ def find(design: Design, view: View) -> list[Aside]:
             if volumes.OURS in volume.tags and host not in hosts.get(name, ()):
                 found.append(Aside(name, host, volume.bytes, _needed(design, name, view)))
         for name, size in state.galera_aside.items():
-            found.append(Aside(f"{galera_aside.FOLDER}/{name}", host, size, _needed(design, database.NAME, view)))
+            found.append(Aside(f"{galera_aside.FOLDER}/{name}", host, size, _needed(design, mariadb.NAME, view)))
     return found
 
 
@@ -70,7 +70,7 @@ def _needed(design: Design, name: str, view: View) -> str:
             sides = [view[host].drbd.get(volume.minor) if host in view else None for host in volume.hosts]
             if not all(side and side.disk == side.peer_disk == "UpToDate" for side in sides):
                 return f"{' and '.join(volume.hosts)} don't both have a current copy"
-    if name == database.NAME and database.NAME in design.services:  # its data is in a Galera cluster now
+    if name == mariadb.NAME and mariadb.NAME in design.services:  # its data is in a Galera cluster now
         states = {host: view[host].galera if host in view else None for host in design.services[name].servers}
         if lacking := [host for host, state in states.items() if state is None or not state.healthy]:
             return f"MariaDB on {' and '.join(lacking)} doesn't have all data"
@@ -79,7 +79,7 @@ def _needed(design: Design, name: str, view: View) -> str:
 
 async def look(hosts: Hosts, design: Design, names: tuple[str, ...]) -> list[Aside]:
     """Everything that is set aside on the hosts with these names, as far as they answer."""
-    servers = design.services[database.NAME].servers if database.NAME in design.services else {}
+    servers = design.services[mariadb.NAME].servers if mariadb.NAME in design.services else {}
     answers = await inspect_hosts(hosts, {name: REQUEST | Request(galera=servers.get(name, "")) for name in names})
     return find(design, states_of(answers))
 

@@ -21,7 +21,7 @@ from quorate.progress import Say
 from quorate.services import compute, openstack, placement
 from quorate.services.blocks import watchdog
 from quorate.services.compute import hypervisor
-from quorate.services.database import mariadb as database
+from quorate.services.database import mariadb
 from quorate.services.identity import ADMIN_SECRET
 from quorate.services.network import ovn
 from quorate.services.network.chassis import ID_FILE, chassis_id
@@ -83,8 +83,8 @@ class Remove:
     def requests(self) -> Mapping[str, Request]:
         """The marks, and the servers on each host according to Nova, which may be leaving the cluster file as well."""
         found = dict.fromkeys(self.design.hosts, marks.REQUEST)
-        if database.NAME in self.design.services:
-            for name in self.design.services[database.NAME].hosts:
+        if mariadb.NAME in self.design.services:
+            for name in self.design.services[mariadb.NAME].hosts:
                 found[name] |= Request(hypervisors=databases.HYPERVISORS)
         return found
 
