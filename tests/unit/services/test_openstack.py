@@ -16,6 +16,7 @@ from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster, ProviderNetwork
 from quorate.design import work_out
 from quorate.services import dashboard, identity, network
+from quorate.services.blocks import fingerprints
 from quorate.services.openstack import memcached
 from quorate.services.openstack.programs import FOURTH_PROCESSOR
 from quorate.services.parts import Order, Reach, Secret
@@ -49,7 +50,7 @@ def test_only_the_service_can_read_its_secrets(whole: Cluster, name: str) -> Non
     secret = [file for file in files if any(isinstance(p, Secret) for p in file.content) and file.content not in public]
     assert secret
     for file in secret:
-        if file.path.startswith("/etc/drbd.d/"):
+        if file.path.startswith(("/etc/drbd.d/", fingerprints.FOLDER)):
             assert file.mode == 0o600
         else:
             assert (file.mode, file.owner) == (0o640, "root")
