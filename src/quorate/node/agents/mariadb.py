@@ -8,7 +8,7 @@ The unit has `Type=notify`, so a start returns as soon as MariaDB is ready. `ocf
 2 s.
 """
 
-import socket
+import _socket  # only the C module: loading `socket` takes longer than the rest of a monitor
 import struct
 
 from quorate.node.agents import ocf
@@ -80,18 +80,20 @@ def validate() -> int:
 def silence(patience: int = 0) -> str:
     """Why the server doesn't answer within `patience` seconds, by default `answer_timeout`; empty if it does."""
     patience = patience or ANSWER.seconds
+    connection = _socket.socket(_socket.AF_UNIX)
     try:
-        with socket.socket(socket.AF_UNIX) as connection:
-            # With `settimeout` the connection would fail at once if the server's queue is full, instead of waiting.
-            limit = struct.pack("ll", patience, 0)
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, limit)
-            connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, limit)
-            connection.connect(SOCKET.value)
-            packet = connection.recv(64)
+        # With `settimeout` the connection would fail at once if the server's queue is full, instead of waiting.
+        limit = struct.pack("ll", patience, 0)
+        connection.setsockopt(_socket.SOL_SOCKET, _socket.SO_SNDTIMEO, limit)
+        connection.setsockopt(_socket.SOL_SOCKET, _socket.SO_RCVTIMEO, limit)
+        connection.connect(SOCKET.value)
+        packet = connection.recv(64)
     except BlockingIOError:
         return f"{LATE} {patience} s"
     except OSError as error:
         return f"no server listens on {SOCKET.value} ({error.strerror})"
+    finally:
+        connection.close()
     # Three bytes of length, one of sequence, then the greeting, or an error with its number, low byte first.
     kind = packet[4:5]
     if kind == bytes([GREETING]):

@@ -32,8 +32,8 @@ writes the list if it is missing or empty, and after the start it flushes the li
 also doesn't use Mnesia, which could fail on a member that has lost its data.
 """
 
+import _socket  # only the C module: loading `socket` takes longer than the rest of a monitor
 import os
-import socket
 import struct
 import time
 
@@ -307,20 +307,23 @@ def listener(port: int) -> str:
             _, local, _, state, *_ = line.split()
             address, _, listens = local.partition(":")
             if state == "0A" and int(listens, 16) == port:
-                return socket.inet_ntoa(struct.pack("=I", int(address, 16)))
+                return _socket.inet_ntoa(struct.pack("=I", int(address, 16)))
     return ""
 
 
 def ask(address: str, port: int, request: bytes, size: int, seconds: int) -> bytes:
     """Sends a request and returns `size` bytes of the answer, or fewer if the server closes the connection."""
-    with socket.socket() as connection:
+    connection = _socket.socket()
+    try:
         # With `settimeout`, `recv` would not wait for the whole answer.
         patience = struct.pack("ll", seconds, 0)
-        connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, patience)
-        connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, patience)
+        connection.setsockopt(_socket.SOL_SOCKET, _socket.SO_SNDTIMEO, patience)
+        connection.setsockopt(_socket.SOL_SOCKET, _socket.SO_RCVTIMEO, patience)
         connection.connect((address, port))
         connection.sendall(request)
-        return connection.recv(size, socket.MSG_WAITALL)
+        return connection.recv(size, _socket.MSG_WAITALL)
+    finally:
+        connection.close()
 
 
 def main() -> None:
