@@ -147,7 +147,9 @@ def test_the_kill_loop_continues_without_processes(tmp_path: Path) -> None:
     (tmp_path / "systemctl").chmod(0o755)
     (tmp_path / "sleep").symlink_to("/bin/true")
     environment = {"PATH": f"{tmp_path}:/usr/bin:/bin"}
-    with subprocess.Popen(["sh", "-c", processes.LOOP, "sh", "a.service", "b.service"], env=environment) as loop:
+    with subprocess.Popen(
+        ["sh", "-c", processes.LOOP.format(whom=processes.whom()), "sh", "a.service", "b.service"], env=environment
+    ) as loop:
         try:
             asked = tmp_path / "asked"
             while not asked.exists() or len(asked.read_text().splitlines()) < 3:

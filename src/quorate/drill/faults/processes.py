@@ -7,8 +7,9 @@ from quorate.drill.faults import transient
 from quorate.drill.faults.fault import DURATION, Fault, Tools, nothing_to_heal
 from quorate.drill.faults.targets import Target
 from quorate.node.agents import ocf
+from quorate.services.compute.hypervisor import LIBVIRT
 
-LOOP = 'while :; do systemctl kill --kill-whom=all --signal=SIGKILL -- "$@"; sleep 0.5; done 2> /dev/null'
+LOOP = 'while :; do systemctl kill {whom} --signal=SIGKILL -- "$@"; sleep 0.5; done 2> /dev/null'
 """The arguments are units. A unit without processes is ignored."""
 LOOP_NAME = "kill-loop"
 PAUSE = 8.0
@@ -16,6 +17,14 @@ PAUSE = 8.0
 THAWED_AFTER = 120.0
 """Seconds after which a node resumes its own processes. Every monitor has timed out by then."""
 TIMER = "thaw-units"
+
+
+def whom(*units: str) -> str:
+    """The option of `systemctl kill`. A main process may only be a wrapper, so all get the signal.
+
+    libvirt is the exception. Without cgroup controllers, as in a container, its unit also has the servers.
+    """
+    return f"--kill-whom={'main' if LIBVIRT in units else 'all'}"
 
 
 def _send(signal: str) -> Callable[[Tools, Target], Awaitable[None]]:
@@ -28,7 +37,9 @@ def _send(signal: str) -> Callable[[Tools, Target], Awaitable[None]]:
 
 
 async def _start_kill_loop(tools: Tools, target: Target) -> None:
-    await transient.start(tools, target, LOOP_NAME, "sh", "-c", LOOP, "sh", *target.units)
+    await transient.start(
+        tools, target, LOOP_NAME, "sh", "-c", LOOP.format(whom=whom(*target.units)), "sh", *target.units
+    )
 
 
 async def _stop_kill_loop(tools: Tools, target: Target) -> None:

@@ -23,7 +23,7 @@ from quorate.drill.faults.wiring import NO_WIRING, Wiring
 from quorate.errors import InputError, Refused
 from quorate.live.state import State
 from quorate.services import front, identity
-from quorate.services.parts import File, Volume
+from quorate.services.parts import Clone, File, Volume
 
 ROLES = ("active", "standby")
 DC = "dc"
@@ -93,6 +93,7 @@ def parse(text: str, design: Design) -> Aim:
             text, place, (*ROLES, *design.all_hosts), f"`{place}` is neither a node nor `active` or `standby`"
         )
     units = [unit.name for unit in design.all_hosts[place].units] if place in design.all_hosts else []
+    units += single_units(design) if place == "active" else ()
     if service not in design.services and service not in units:
         raise _unknown(text, service, (*design.services, *units), f"there is no service `{service}`")
     if place in ROLES:
@@ -116,22 +117,29 @@ def resolve(aim: Aim, design: Design, state: State) -> Target:
         return Target(_share(aim.role, design, state), None, ())
     if aim.service is None:
         return Target(aim.nodes, None, ())
-    if aim.service not in design.services:
-        return _target(aim.nodes[0], aim.service, (aim.service,), design)
-    service = design.services[aim.service]
+    running = {unit: state.started(resource) for unit, resource in single_units(design).items()}
+    service = design.services.get(aim.service)
     if aim.role is None:
-        return _target(aim.nodes[0], service.name, service.units, design)
-    active = state.active.get(service.name)
-    if active is None:
-        raise Refused(
-            f"{service.name} is active on no node", where=f"--on {aim.text}", todo="`quorate status` shows the reason"
-        )
-    if aim.role == "active":
-        return _target(active, service.name, service.units, design)
-    standby = next((host for host in service.hosts if host != active), None)
-    if standby is None:
-        raise Refused(f"no other node can run {service.name}", where=f"--on {aim.text}")
-    return _target(standby, service.name, service.units, design)
+        node = aim.nodes[0]
+    elif not (active := state.active.get(aim.service) if service else next(iter(running[aim.service]), None)):
+        todo = "`quorate status` shows the reason"
+        raise Refused(f"{aim.service} is active on no node", where=f"--on {aim.text}", todo=todo)
+    elif aim.role == "active":
+        node = active
+    elif not (node := next((host for host in design.services[aim.service].hosts if host != active), "")):
+        raise Refused(f"no other node can run {aim.service}", where=f"--on {aim.text}")
+    units = service.units if service else (aim.service,)
+    return _target(node, aim.service, tuple(unit for unit in units if node in running.get(unit, (node,))), design)
+
+
+def single_units(design: Design) -> dict[str, str]:
+    """The units that run on only one of their service's nodes, such as cinder-volume; each with its resource."""
+    single = [
+        each.primitive for each in design.resources if isinstance(each, Clone) and each.meta.get("clone-max") == "1"
+    ]
+    return {
+        unit: each.id for each in single for key in ("unit", "workers") for unit in each.parameters.get(key, "").split()
+    }
 
 
 def on_first_host(service: str, design: Design) -> Target:

@@ -88,7 +88,7 @@ async def verify(host: Host, volume: Volume) -> Verify:
 def movable(design: Design, service: str) -> bool:
     """Whether a service can be switched over: it is active on one node, and not on all of them as a clone."""
     cloned = {resource.primitive.id for resource in design.resources if isinstance(resource, Clone)}
-    return design.services[service].active_resource not in cloned
+    return service in design.services and design.services[service].active_resource not in cloned
 
 
 def _resource_to_move(design: Design, service: str) -> tuple[str, tuple[str, ...]]:

@@ -3,7 +3,7 @@
 import time
 from collections.abc import Iterator
 
-from quorate.drill.faults.targets import Target
+from quorate.drill.faults.targets import Target, single_units
 from quorate.drill.spec import Drill
 from quorate.hosts.facts import Request, UnitState
 from quorate.hosts.inspection import inspect_host
@@ -17,11 +17,11 @@ MARGIN = 20.0
 def of_cloud(drill: Drill) -> Iterator[str]:
     """All targets with processes in a cloud with a server: its services, and each program with a prediction of its own.
 
-    A program is taken on the server's compute node if it runs there, and otherwise on its first controller.
+    A program with several instances is taken on the server's compute node, or else on its first controller.
     """
     assert drill.server
     yield from (f"active:{name}" for name in drill.design.services)
-    found: dict[str, str] = {}
+    found = dict.fromkeys(single_units(drill.design), "active")
     for host in (drill.server.host, *drill.design.hosts):
         for unit in drill.design.all_hosts[host].units:
             if unit.watched or unit.beside or unit.name == front.UNIT:

@@ -1,5 +1,6 @@
 """Signals to the processes of systemd units."""
 
+from quorate.drill.faults.processes import whom
 from quorate.hosts import Hosts
 
 
@@ -10,6 +11,6 @@ class UnitProcesses:
         self._hosts = hosts
 
     async def signal(self, node: str, unit: str, signal: str) -> None:
-        """Signals the unit's whole control group, systemctl(1), "kill". The main process may only be a wrapper."""
+        """See `Processes`."""
         host = await self._hosts.host(node)
-        await host.run("systemctl", "kill", "--kill-whom=all", f"--signal={signal}", unit)
+        await host.run("systemctl", "kill", whom(unit), f"--signal={signal}", unit)
