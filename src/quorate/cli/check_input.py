@@ -1,5 +1,6 @@
 """Reads the files that `quorate check` gets, in any form, and works out what each of them is."""
 
+import contextlib
 import sys
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
@@ -14,6 +15,8 @@ from quorate.proof.evidence.recognition import Kind
 
 MOST_IN_FOLDER = 100
 """The maximum number of files in a folder that are recognised by their content alone."""
+BEGINNING = 200_000
+"""The number of characters by which they are recognised. A report has long logs."""
 
 
 def documents(cib: Path | None, corosync: Path | None, drbd: Iterable[Path]) -> Documents:
@@ -52,20 +55,13 @@ def recognised(paths: Iterable[Path]) -> Documents | Path:
             if one and other:
                 raise InputError(f"this is a second {what}; the first is {one.source}", where=other.source)
         cib, corosync = found.cib or more.cib, found.corosync or more.corosync
-        found = replace(found, cib=cib, corosync=corosync, drbd=(*found.drbd, *more.drbd))
+        found = replace(found, cib=cib, corosync=corosync, drbd=(*found.drbd, *more.drbd), sbd=(*found.sbd, *more.sbd))
     return found
 
 
 def _recognised(path: Path) -> Documents | Path:
     if path.is_dir():
-        try:
-            return report(path)
-        except InputError:
-            files = sorted(each for each in path.iterdir() if each.is_file())
-            known = [each for each in files[:MOST_IN_FOLDER] if recognition.kind_of(_text(each).content) in _DOCUMENTS]
-            if not known:
-                raise
-            return documents_of(recognised(known))
+        return _in_folder(path)
     content = content_of(path, limited=False)
     if recognition.is_archive(content):
         return archive.read(content, str(path)) if str(path) == "-" else report(path)
@@ -77,13 +73,36 @@ def _recognised(path: Path) -> Documents | Path:
             return Documents(corosync=text)
         case Kind.DRBD:
             return Documents(drbd=(text,) if str(path) == "-" else _drbd(path))
+        case Kind.SBD:
+            return Documents(sbd=(text,))
         case Kind.CLUSTER_FILE:
             return path
         case _:
             raise recognition.refusal(text, "a CIB, a corosync.conf, a DRBD resource or a cluster file", archive.TODO)
 
 
-_DOCUMENTS = (Kind.XML, Kind.COROSYNC, Kind.DRBD)
+def _in_folder(folder: Path) -> Documents:
+    """The documents in a folder: by their names as in a report, or else by their content."""
+    loose = _by_kind(folder)
+    try:
+        found = report(folder)
+    except InputError:
+        known = [each for kind in (Kind.XML, Kind.COROSYNC, Kind.DRBD, Kind.SBD) for each in loose[kind]]
+        if not known:
+            raise
+        return documents_of(recognised(known))
+    return replace(found, sbd=(*found.sbd, *(_text(each) for each in loose[Kind.SBD] if each.name != "sbd")))
+
+
+def _by_kind(folder: Path) -> dict[Kind, list[Path]]:
+    """The readable files directly in a folder."""
+    found: dict[Kind, list[Path]] = {kind: [] for kind in Kind}
+    for path in sorted(each for each in folder.glob("*") if each.is_file())[:MOST_IN_FOLDER]:
+        with contextlib.suppress(InputError):
+            content = _text(path).content
+            if not archive.has_sections(content):
+                found[recognition.kind_of(content[:BEGINNING])].append(path)
+    return found
 
 
 def documents_of(found: Documents | Path) -> Documents:

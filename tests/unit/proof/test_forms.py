@@ -220,6 +220,33 @@ def test_a_folder_with_files_of_any_name(tmp_path: Path) -> None:
     assert recognised(tmp_path).name == "stores"
 
 
+SBD = "## Type: string\n# SBD_DEVICE=<device>\nSBD_WATCHDOG_TIMEOUT=35\n"
+SBD_SECTION = "#==[ Configuration File ]===========================#\n# /etc/sysconfig/sbd\n" + SBD
+
+
+@pytest.mark.parametrize(
+    ("files", "count"),
+    [
+        ({"r/a/cib.xml": CIB, "r/a/sbd": SBD, "r/b/sbd": SBD}, 2),
+        ({"s/cib.xml": CIB, "s/etc/default/sbd": SBD, "s/etc/init.d/sbd": "#!/bin/sh\nSBD_BIN=sbd\n"}, 1),
+        ({"ha.txt": SUPPORT.format(cib=CIB, conf=CONF) + SBD_SECTION, "sysconfig.txt": SBD_SECTION}, 1),
+        ({"cib.xml": CIB, "sbd": SBD}, 1),
+    ],
+)
+def test_the_settings_of_sbd_are_found_in_reports(files: dict[str, str], count: int, tmp_path: Path) -> None:
+    write(tmp_path, {"report": packed(files)})
+    for path in (tmp_path / "report", write(tmp_path / "folder", files)):
+        assert [text.content for text in recognised(path).sbd] == [SBD] * count
+
+
+@pytest.mark.parametrize("name", ["cib.xml", "cluster.txt"])
+def test_the_settings_of_sbd_are_recognised_by_content(name: str, tmp_path: Path) -> None:
+    write(tmp_path, {name: CIB, "watchdog": SBD})
+    for evidence in (recognised(tmp_path), recognised(tmp_path / "watchdog", tmp_path / name)):
+        assert evidence.pacemaker
+        assert evidence.sbd == (Text(str(tmp_path / "watchdog"), SBD),)
+
+
 CRM = "node 1: store1\nprimitive vip IPaddr2 \\\n\tparams ip=10.7.0.9\nproperty cib-bootstrap-options: \\\n\tstonith-enabled=false\n"
 PCS = "Cluster Name: stores\nCorosync Nodes:\n store1 store2\n"
 

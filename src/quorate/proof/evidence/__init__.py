@@ -46,6 +46,8 @@ class Evidence:
     hosts: Mapping[str, HostFacts] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
     """Problems with the input, each as a sentence without a full stop."""
+    sbd: tuple[Text, ...] = ()
+    """SBD's settings, from /etc/sysconfig/sbd or /etc/default/sbd. A report may have one for each node."""
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -72,7 +74,7 @@ def read(documents: Documents) -> Evidence:
         notes += [f"not understood: {what}" for what in replicated.unknown]
     name = documents.name or (conf.totem.get("cluster_name") if conf else None)
     name = name or (pacemaker.property("cluster-name") if pacemaker else None) or ""
-    return Evidence(name, pacemaker, conf, replicated, documents.hosts, tuple(notes))
+    return Evidence(name, pacemaker, conf, replicated, documents.hosts, tuple(notes), documents.sbd)
 
 
 def _corosync_release(documents: Documents, pacemaker: Pacemaker | None) -> tuple[int, ...]:

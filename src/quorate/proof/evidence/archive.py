@@ -1,7 +1,7 @@
 """Finds the documents in a report: of `crm report`, `pcs config backup`, sosreport or supportconfig.
 
 A report is an archive, or a folder with the same files. A report about several nodes has a folder for each; the first
-node with a file counts.
+node with a file counts. Only SBD's settings are taken from all nodes, as each node has its own watchdog.
 """
 
 import io
@@ -18,11 +18,12 @@ from typing import IO
 from quorate.cluster.encoding import decode
 from quorate.proof.evidence.documents import LARGEST, Documents, EvidenceError, Text
 from quorate.proof.evidence.drbd import with_included
-from quorate.proof.evidence.recognition import ZIP, text
+from quorate.proof.evidence.recognition import ZIP, Kind, kind_of, text
 
 MOST_FILES = 1_000_000
 """A sosreport has some 80,000."""
 MOST_DRBD = 2_000
+MOST_SBD = 200
 TODO = "Name a report of `crm report`, `pcs config backup`, sosreport or supportconfig."
 _SECTION = re.compile(r"^#==\[ .+? \]=+#[ \t]*\n# (.*)\n", re.MULTILINE)
 """How supportconfig separates files and the outputs of commands within one text."""
@@ -75,6 +76,7 @@ def collect(entries: Iterable[Entry], source: str) -> Documents:
     cib: Text | None = None
     conf: Text | None = None
     drbd: dict[str, Text] = {}
+    sbd: dict[str, Text] = {}
     for count, entry in enumerate(entries):
         if count > MOST_FILES:
             raise EvidenceError(f"the report has more than {MOST_FILES:,} files", where=source, todo=TODO)
@@ -88,12 +90,24 @@ def collect(entries: Iterable[Entry], source: str) -> Documents:
                     cib = found
             elif name == "corosync.conf":
                 conf = conf or found
+            elif name == "sbd":  # also the name of the program, and of its init script
+                if len(sbd) < MOST_SBD and _is_sbd(found):
+                    sbd.setdefault(found.source, found)
             elif len(drbd) < MOST_DRBD:
                 drbd.setdefault(path, found)
     if cib is None and conf is None and not drbd:
         what = "there is neither a cib.xml nor a corosync.conf in this report"
         raise EvidenceError(what, where=source, todo=TODO)
-    return Documents(cib=cib, corosync=conf, drbd=_of_one_node(drbd))
+    return Documents(cib=cib, corosync=conf, drbd=_of_one_node(drbd), sbd=tuple(sbd.values()))
+
+
+def has_sections(content: str) -> bool:
+    """Whether this is a text of supportconfig, with several files in it."""
+    return _SECTION.match(content.lstrip()) is not None
+
+
+def _is_sbd(found: Text) -> bool:
+    return not found.content.startswith(("#!", "\x7fELF")) and kind_of(found.content) is Kind.SBD
 
 
 def _has_status(cib: Text) -> bool:
@@ -102,7 +116,7 @@ def _has_status(cib: Text) -> bool:
 
 def _is_wanted(path: str) -> bool:
     name = PurePosixPath(path).name
-    return name in ("cib.xml", "corosync.conf", "ha.txt", "drbd.txt") or _is_drbd(path)
+    return name in ("cib.xml", "corosync.conf", "sbd", "ha.txt", "drbd.txt") or _is_drbd(path)
 
 
 def _is_drbd(path: str) -> bool:

@@ -104,3 +104,5 @@ class Documents:
     hosts: Mapping[str, HostFacts] = field(default_factory=dict)
     notes: tuple[str, ...] = ()
     """Missing parts with the reason, each as a sentence without a full stop."""
+    sbd: tuple[Text, ...] = ()
+    """SBD's settings, from /etc/sysconfig/sbd or /etc/default/sbd. A report may have one for each node."""

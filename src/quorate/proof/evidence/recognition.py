@@ -32,6 +32,7 @@ class Kind(enum.StrEnum):
     XML = "an XML document"
     COROSYNC = "a corosync.conf"
     DRBD = "DRBD's configuration"
+    SBD = "SBD's settings file"
     CLUSTER_FILE = "a cluster file"
     CRM = "the output of `crm configure show`"
     PCS = "the output of `pcs config`"
@@ -51,8 +52,10 @@ _SIGNS = {
     Kind.CMAP: r"^(totem|nodelist|runtime)\.\S+ \(\w+\) = ",
     Kind.DRBD_STATUS: r"^(\S+ role:(Primary|Secondary)|version: \S+ \(api:)",
     Kind.DRBD: r"^\s*((skip\s+)?resource\s+\S+\s*\{|(common|global)\s*\{|include\s+\S+;|resource\s+\S+\s*$)",
+    Kind.SBD: r"^[ \t]*(export[ \t]+)?SBD_[A-Z_]+=",
 }
 _TODO = {
+    Kind.SBD: "Pass all files without an option: `quorate check cib.xml corosync.conf sbd`.",
     Kind.STATUS: "It lacks the configuration. Run `cibadmin --query > cib.xml` on a node.",
     Kind.CMAP: "Copy /etc/corosync/corosync.conf from a node.",
     Kind.DRBD_STATUS: "It lacks the configuration. Run `drbdadm dump > drbd.txt` on a node.",
