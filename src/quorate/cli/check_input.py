@@ -67,7 +67,7 @@ def _recognised(path: Path) -> Documents | Path:
         return archive.read(content, str(path)) if str(path) == "-" else report(path)
     text = recognition.text(content, str(path))
     match recognition.kind_of(text.content):
-        case Kind.XML:
+        case Kind.XML | Kind.CRM | Kind.PCS:
             return Documents(cib=text)
         case Kind.COROSYNC:
             return Documents(corosync=text)
@@ -84,13 +84,16 @@ def _recognised(path: Path) -> Documents | Path:
 def _in_folder(folder: Path) -> Documents:
     """The documents in a folder: by their names as in a report, or else by their content."""
     loose = _by_kind(folder)
+    listings = [*loose[Kind.CRM], *loose[Kind.PCS]]  # they count only without a CIB, which has more
     try:
         found = report(folder)
     except InputError:
-        known = [each for kind in (Kind.XML, Kind.COROSYNC, Kind.DRBD, Kind.SBD) for each in loose[kind]]
+        known = [*(loose[Kind.XML] or listings), *loose[Kind.COROSYNC], *loose[Kind.DRBD], *loose[Kind.SBD]]
         if not known:
             raise
         return documents_of(recognised(known))
+    if found.cib is None and listings:
+        found = replace(found, cib=documents_of(recognised(loose[Kind.XML] or listings)).cib)
     return replace(found, sbd=(*found.sbd, *(_text(each) for each in loose[Kind.SBD] if each.name != "sbd")))
 
 

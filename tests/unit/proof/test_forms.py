@@ -257,8 +257,6 @@ PCS = "Cluster Name: stores\nCorosync Nodes:\n store1 store2\n"
         ("", "the file is empty"),
         (" \n", "the file is empty"),
         ("milk, eggs", "of an unknown kind"),
-        (CRM, "crm -F configure load update"),
-        (PCS, "cibadmin --query"),
         ("Cluster name: x\nCluster Summary:\n  * Stack: corosync\n", "`pcs status`"),
         ("totem.token (u32) = 3000\n", "/etc/corosync/corosync.conf"),
         ("r0 role:Primary\n  disk:UpToDate\n", "drbdadm dump"),

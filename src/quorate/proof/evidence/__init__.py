@@ -5,6 +5,7 @@ pacemaker   Pacemaker's configuration as data
 pacemaker_options  its options, by version, and the values that it refuses
 kinds       resource agents that manage the same kind of resource
 cib         reads Pacemaker's configuration from a CIB
+listings    turns the text of `crm configure show` or `pcs config` into a CIB
 history     reads recorded failures from the status section of a CIB
 corosync    reads corosync.conf; its options are in corosync_options
 corosync_options  the options of corosync.conf, by version
@@ -25,7 +26,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from quorate.proof.evidence import cib, corosync, drbd
+from quorate.proof.evidence import cib, corosync, drbd, listings
 from quorate.proof.evidence.corosync import Corosync
 from quorate.proof.evidence.documents import Documents, EvidenceError, HostFacts, HostFile, Spot, Text
 from quorate.proof.evidence.drbd import Drbd
@@ -74,7 +75,9 @@ def read(documents: Documents) -> Evidence:
         notes += [f"not understood: {what}" for what in replicated.unknown]
     name = documents.name or (conf.totem.get("cluster_name") if conf else None)
     name = name or (pacemaker.property("cluster-name") if pacemaker else None) or ""
-    return Evidence(name, pacemaker, conf, replicated, documents.hosts, tuple(notes), documents.sbd)
+    evidence = Evidence(name, pacemaker, conf, replicated, documents.hosts, tuple(notes), documents.sbd)
+    listings.expect_nodes(documents.cib, evidence.nodes)
+    return evidence
 
 
 def _corosync_release(documents: Documents, pacemaker: Pacemaker | None) -> tuple[int, ...]:

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 
 from lxml import etree
 
+from quorate.proof.evidence import listings
 from quorate.proof.evidence.documents import EvidenceError, Spot, Text
 from quorate.proof.evidence.pacemaker import (
     FOREVER,
@@ -92,8 +93,7 @@ def _with_nodes_spelt(primitive: Primitive, spelling: Mapping[str, str]) -> Prim
 class _Reader:
     def __init__(self, text: Text) -> None:
         self.source = text.source
-        self.unknown: list[str] = []
-        self.root = _parsed(text)
+        self.root, self.unknown = listings.read(text) or (_parsed(text), [])
         self._rename_properties()
         self.ids = {str(each.get("id")): each for each in self.root.iter(etree.Element) if each.get("id")}
         self.templates = {str(each.get("id")): each for each in self.root.iterfind("configuration/resources/template")}

@@ -16,14 +16,15 @@ _TAR = slice(257, 262)
 ZIP = b"PK\x03\x04"
 """The first bytes of a ZIP archive."""
 _ZSTANDARD = b"\x28\xb5\x2f\xfd"
-_PROMPT = re.compile(
+PROMPT = re.compile(
     r"^([$%] [^\n]+"
-    r"|\[?[\w.-]+@[\w.-]+[^\n]*?[#$](?: [^\n]*)?"
+    r"|\[?[\w.-]+@[\w.-]++[^\n]*?[#$](?: [^\n]*)?"
     r"|[\w.-]+:[~/][^\s{]* ?[#$>] ?(?:sudo|cat|drbdadm|corosync)\b[^\n]*)$",
     re.MULTILINE,
 )
 """The line of a shell before an output: `$ drbdadm dump`, `root@n1:~# ...`, `[root@n1 ~]# ...` or `n1:~ # ...`."""
 _XML = re.compile(r"^[ \t]*<[?!\w]", re.MULTILINE)
+_INVISIBLE = re.compile(r"\x1b(\[[\d;?]*[A-Za-z]|\(B)|[\x00-\x08\x0b-\x1f\u200b\ud800-\udfff\ufeff\ufffe\uffff]")
 
 
 class Kind(enum.StrEnum):
@@ -45,13 +46,15 @@ class Kind(enum.StrEnum):
 
 _SIGNS = {
     Kind.CLUSTER_FILE: r"^cluster\s*:",
-    Kind.CRM: r"^(primitive \S+ \S+|property (\$id=\S+ |cib-bootstrap-options:)|rsc_defaults \S+)",
-    Kind.PCS: r"^(Cluster Name:|Cluster Properties:|Stonith Devices:|Pacemaker Nodes:)",
-    Kind.COROSYNC: r"^\s*(totem|nodelist|quorum|logging|service)\s*\{",
-    Kind.STATUS: r"^\s*(\* )?(Current DC|Last updated|Cluster Summary|Full List of Resources|Node List):",
+    Kind.CRM: r"^[ \t]*(primitive [\w.-]+ +[\w@:./-]+ *(\\|$|params |op |meta |\S+=)|node (\d+: [\w.-]+ *\\?$|\$id=)"
+    r"|(property|rsc_defaults|op_defaults) +([\w.-]+:|[\w$-]+=|\\)|xml <\w)",
+    Kind.PCS: r"^[ \t]*((Cluster Name|Cluster Properties|Stonith Devices|Pacemaker Nodes):(?!\s+Online:)"
+    r"|Resource: \S+ \(class=)",
+    Kind.COROSYNC: r"^[ \t]*(totem|nodelist|quorum|logging|service)\s*\{",
+    Kind.STATUS: r"^[ \t]*(\* )?(Current DC|Last updated|Cluster Summary|Full List of Resources|Node List):",
     Kind.CMAP: r"^(totem|nodelist|runtime)\.\S+ \(\w+\) = ",
     Kind.DRBD_STATUS: r"^(\S+ role:(Primary|Secondary)|version: \S+ \(api:)",
-    Kind.DRBD: r"^\s*((skip\s+)?resource\s+\S+\s*\{|(common|global)\s*\{|include\s+\S+;|resource\s+\S+\s*$)",
+    Kind.DRBD: r"^[ \t]*((skip\s+)?resource\s+\S+\s*\{|(common|global)\s*\{|include\s+\S+;|resource\s+\S+\s*$)",
     Kind.SBD: r"^[ \t]*(export[ \t]+)?SBD_[A-Z_]+=",
 }
 _TODO = {
@@ -59,9 +62,8 @@ _TODO = {
     Kind.STATUS: "It lacks the configuration. Run `cibadmin --query > cib.xml` on a node.",
     Kind.CMAP: "Copy /etc/corosync/corosync.conf from a node.",
     Kind.DRBD_STATUS: "It lacks the configuration. Run `drbdadm dump > drbd.txt` on a node.",
-    Kind.CRM: "Run `cibadmin --query > cib.xml` on a node. Or turn this text into a CIB with crmsh: "
-    "`cibadmin --empty > new.xml; CIB_file=$PWD/new.xml crm -F configure load update FILE`.",
-    Kind.PCS: "Run `cibadmin --query > cib.xml` on a node, or pass an archive of `pcs config backup` with `--report`.",
+    Kind.CRM: "Pass it with `--cib`.",
+    Kind.PCS: "Pass it with `--cib`.",
     Kind.COROSYNC: "Pass it with `--corosync`.",
     Kind.DRBD: "Pass it with `--drbd`.",
     Kind.CLUSTER_FILE: "Pass it with `--file`.",
@@ -76,7 +78,15 @@ def kind_of(text: str) -> Kind:
         return Kind.EMPTY
     if stripped.startswith("<"):
         return Kind.XML
-    return next((kind for kind, sign in _SIGNS.items() if re.search(sign, text, re.MULTILINE)), Kind.UNKNOWN)
+    forms = dict.fromkeys((Kind.CRM, Kind.PCS), plain(text))  # only their readers accept quoted text
+    found = (kind for kind, sign in _SIGNS.items() if re.search(sign, forms.get(kind, text), re.MULTILINE))
+    return next(found, Kind.UNKNOWN)
+
+
+def plain(text: str) -> str:
+    """A pasted text without colours, invisible characters and the `>` of quoted mail. Lines keep their numbers."""
+    text = re.sub(r"[^\S\n\t ]", " ", _INVISIBLE.sub("", text))
+    return re.sub(r"(?m)^(?: *>)+", "", re.sub(r"[\u201c\u201d]", '"', text))
 
 
 def expect(text: Text, wanted: Kind, todo: str) -> Text:
@@ -135,4 +145,4 @@ def _without_prompts(content: str) -> str:
     if (start := _XML.search(content)) and kind_of(content[: start.start()]) in (Kind.EMPTY, Kind.UNKNOWN):
         before, after = content[: start.start()], content[start.start() :]
         return "\n" * before.count("\n") + after[: after.rfind(">") + 1]
-    return _PROMPT.sub("", content)
+    return PROMPT.sub("", content)
