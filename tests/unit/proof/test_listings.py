@@ -313,6 +313,21 @@ def test_a_text_without_nodes_needs_corosync_conf(text: str) -> None:
     assert read(Documents(cib=Text("paste", text), corosync=conf)).nodes == ("a",)
 
 
+def test_a_cloned_fence_device_may_be_shown_twice() -> None:
+    device = "Resource: bmc (class=stonith type=fence_xvm)\n"
+    found = evidence_of(f"{NODES}Resources:\n  Clone: all\n    {device}Stonith Devices:\n  {device}").pacemaker
+    assert (found.primitives["bmc"].within, found.unknown) == (("all",), ())
+
+
+def test_fencing_levels_of_crmsh() -> None:
+    def levels(text: str) -> list[str]:
+        found = evidence_of(CRM.replace("a: bmc", text)).pacemaker.document.iter("fencing-level")
+        return [" ".join(value for name, value in each.items() if name != "id") for each in found]
+
+    assert levels("x,y z") == ["a 1 x,y", "b 1 x,y", "a 2 z", "b 2 z"]
+    assert levels("attr:rack=7 x y pattern:b.* z") == ["rack 7 1 x", "rack 7 2 y", "b.* 1 z"]
+
+
 def test_only_pcs_needs_its_indentation() -> None:
     assert evidence_of(re.sub("(?m)^ +", "", CRM)).notes == ()
     with pytest.raises(EvidenceError, match="indentation"):

@@ -172,6 +172,7 @@ class _Reader:
         matched(r"(?s)\s*<\w.*", text)  # no document type, and so no entities
         try:
             made = etree.fromstring(text, etree.XMLParser(remove_comments=True, remove_pis=True))
+            etree.fromstring(etree.tostring(made))  # the scheduler gets ASCII, which not every name survives
         except etree.XMLSyntaxError:
             raise NotUnderstood("its XML is invalid") from None
         for each in made.iter():

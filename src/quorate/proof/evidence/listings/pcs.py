@@ -82,7 +82,9 @@ def _section(cib: Builder, section: Item) -> None:
 
 def _item(cib: Builder, section: str, item: Item) -> None:
     if section in ("Resources", "Stonith Devices"):
-        _resource(cib, item)
+        # pcs 0.11 shows a fence device in a clone or group in both sections.
+        if section == "Resources" or item.text.partition(" ")[0] not in cib.resources:
+            _resource(cib, item)
     elif section.endswith("Constraints"):
         pcs_constraints.read(cib, "rsc_" + section.split()[0].lower().removesuffix("ing"), item)
     elif section in _DEFAULTS and item.label in _SETS:

@@ -63,8 +63,9 @@ _VALUES = {
 }
 _OLD_PROPERTY = re.compile(
     r"(default[-_](action|migration|resource)|is[-_]managed|expected-quorum|notification-"
-    r"|(cluster|dc|election|no|remove|shutdown|startup|stonith|stop|symmetric|transition)_)"
-    r"|cluster-infrastructure=(heartbeat|openais|classic|cman)|dc-version=1\."
+    r"|cluster_recheck_|dc_deadtime|election_timeout|no_quorum_|remove_after_|shutdown_escalation|startup_fencing"
+    r"|stonith_(action|enabled)|stop_orphan_|symmetric_cluster|transition_idle_)"
+    r"|cluster-infrastructure=(heartbeat|openais|classic|cman)"
 )
 
 
@@ -96,8 +97,6 @@ def choose(cib: Element) -> None:
     is_old = any(map(_OLD_PROPERTY.match, properties))
     cib.set("validate-with", "pacemaker-2.10" if is_old else "pacemaker-3.9")
     for element in cib.iter() if is_old else ():
-        if "promoted-max" in element.attrib:
-            element.set("masters", element.attrib.pop("promoted-max", ""))
         for name in _ROLES:  # pcs 0.11 shows the new names for any CIB
             if old := {"Promoted": "Master", "Unpromoted": "Slave"}.get(element.get(name, "")):
                 element.set(name, old)
