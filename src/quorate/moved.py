@@ -233,7 +233,12 @@ MOVED = {
     "services.watchdog": "services.blocks.watchdog",
 }
 """Modules with a new path."""
-SPLIT = {"cli.backup_site": "backup.site", "cli.site": "site", "services.database": "services.database.mariadb"}
+SPLIT = {
+    "cli.backup_site": "backup.site",
+    "cli.site": "site",
+    "cluster.document": "cluster.syntax",
+    "services.database": "services.database.mariadb",
+}
 """Modules that have given names to another one."""
 RENAMED = {
     "backup.images.PATIENCE": "STALL_TIMEOUT",

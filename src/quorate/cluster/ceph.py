@@ -13,7 +13,7 @@ from pydantic import BeforeValidator
 from quorate.cluster.findings import Path, Problem, Severity, quoted
 from quorate.cluster.model import CEPH, Ceph, Cluster
 from quorate.cluster.schema_base import Written
-from quorate.cluster.values import address, kind, text, wrong
+from quorate.cluster.values import address, items, kind, text, wrong
 from quorate.cluster.worked import Worked
 
 POOLS = {"images": "images", "volumes": "volumes", "backups": "backups", "servers": "vms"}
@@ -35,7 +35,7 @@ def _monitors(value: object) -> tuple[IPv4Address, ...]:
         raise wrong("wrong-type", f"this is {kind(value)}, but must be a list of addresses", todo)
     if not 0 < len(value) <= MOST_MONITORS:
         raise wrong("bad-store", f"the list must have 1 to {MOST_MONITORS} monitors", todo)
-    return tuple(dict.fromkeys(map(address, value)))
+    return tuple(dict.fromkeys(items(address, value)))
 
 
 def _name(value: object) -> str:
@@ -97,7 +97,7 @@ def problems(cluster: Cluster) -> Iterator[Problem]:
     if cluster.ceph is None:
         todo = "Add the section: `ceph: {monitors: [ADDRESS, ...]}`."
         for use in cluster.ceph_uses:
-            yield Problem("bad-store", KEYS[use], "the cluster file has no section `ceph`", todo=todo)
+            yield Problem("bad-store", KEYS[use], "the cluster file has no section `ceph`", todo=todo, also=((CEPH,),))
     elif not cluster.ceph_uses:
         todo = "Remove it, or write `store: ceph` for `image` or `block-storage`."
         yield Problem(

@@ -11,6 +11,7 @@ from ipaddress import IPv4Address
 from itertools import combinations, product
 
 from quorate.cluster.ceph import problems as ceph_problems
+from quorate.cluster.defaults import NETWORKS
 from quorate.cluster.facility_checks import problems as facility_problems
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
 from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Messaging, Network, Use
@@ -123,7 +124,7 @@ def _networks_cover_all_uses(file: File) -> Iterator[Problem]:
         carriers = [network.name for network in networks.values() if use in network.uses]
         if not carriers:
             what, todo = f"no network has `{use}` in its `uses`", f"Add `{use}` to the `uses` of a network."
-            yield Problem(f"no-{use}-network", ("networks",), what, means, todo, also=uses, at_key=True)
+            yield Problem(f"no-{use}-network", _lacking(use, file), what, means, todo, also=uses, at_key=True)
         elif use is Use.RING and len(carriers) == 1:
             yield Problem(
                 "one-ring",
@@ -133,6 +134,12 @@ def _networks_cover_all_uses(file: File) -> Iterator[Problem]:
                 "Add `ring` to the `uses` of another network.",
                 also=uses,
             )
+
+
+def _lacking(use: Use, file: File) -> Path:
+    """The `uses` of the network that has this use by default, or else the section."""
+    usual = [name for name, (_, uses) in NETWORKS.items() if use in uses and name in file.cluster.networks]
+    return ("networks", usual[0], "uses") if usual else ("networks",)
 
 
 def _networks_do_not_overlap(file: File) -> Iterator[Problem]:
@@ -159,7 +166,7 @@ def _links_to_networks(file: File) -> Iterator[Problem]:
                 (section, node, "links", network),
                 f"{node} has a link to {quoted(network)}, which isn't declared under `networks`",
                 todo=suggestion(network, networks),
-                also=(("networks",),),
+                also=(("networks", network),),
                 at_key=True,
             )
 
@@ -282,7 +289,7 @@ def _front_has_a_network(file: File) -> Iterator[Problem]:
     if apis and not carriers:
         yield Problem(
             "no-api-network",
-            ("networks",),
+            _lacking(Use.API, file),
             f"no network has `api` in its `uses`, so clients can't reach {apis[0]}",
             todo="Add `api` to the `uses` of a network.",
             also=uses,

@@ -29,6 +29,7 @@ from ruamel.yaml.events import (
 
 from quorate.cluster.encoding import decode
 from quorate.cluster.findings import ClusterFileError, Finding, Path, Place, Problem, quoted
+from quorate.cluster.syntax import Position, cause, misindented, start
 
 LARGEST = 1 << 18
 """Bytes. A cluster of 32 nodes with every key written needs 20,000."""
@@ -38,7 +39,7 @@ MOST_SPACES = 20
 MOST_EVENTS = 20_000
 """About a third of a second of parsing. The same cluster needs 2,000."""
 
-_LINE_BREAK = re.compile("\r\n|[\n\r\x85\u2028\u2029]")
+_LINE_BREAK = re.compile("\r\n|[\n\r]")
 _UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 _LEADING_TAB = re.compile(r"^ *\t\s*[^\s#]", re.MULTILINE)
 _OTHER_SPACE = re.compile(
@@ -55,9 +56,9 @@ class Document:
     source: str
     lines: list[str]
     data: Any = None
-    keys: dict[Path, tuple[int, int]] = field(default_factory=dict)
+    keys: dict[Path, Position] = field(default_factory=dict)
     """Line and column of each key, from 0, by path."""
-    values: dict[Path, tuple[int, int]] = field(default_factory=dict)
+    values: dict[Path, Position] = field(default_factory=dict)
     findings: list[Finding] = field(default_factory=list)
     broken: set[Path] = field(default_factory=set)
     """Paths of values with a finding."""
@@ -65,10 +66,16 @@ class Document:
     def find(self, problem: Problem) -> None:
         """Adds a problem as a finding, unless it only follows from another."""
         if not problem.follows_from(self.broken):
-            where = self.key_place(problem.path) if problem.at_key else self.value_place(problem.path)
+            written = (path for path in (problem.path, *problem.also) if path in self.values or path in self.keys)
+            path = next(written, problem.path)
+            where = self.key_place(path) if problem.at_key else self.value_place(path)
             self.findings.append(self.finding(problem, where))
+            if (
+                problem.code in ("bad-name", "undeclared-network") and problem.at_key
+            ):  # other lines may have the intended name
+                self.broken.add((*path[:-1], str(path[-1]).lower()))
 
-    def finding(self, problem: Problem, where: tuple[int, int]) -> Finding:
+    def finding(self, problem: Problem, where: Position) -> Finding:
         """A problem at a line and column, both from 0."""
         line, column = where
         quote = self.lines[line] if line < len(self.lines) else ""
@@ -82,11 +89,11 @@ class Document:
             quote="" if _MAY_BE_SECRET.search(quote) else quote.replace("\t", " "),
         )
 
-    def key_place(self, path: Path) -> tuple[int, int]:
+    def key_place(self, path: Path) -> Position:
         """The position of a key. If it isn't written: that of the nearest section around it."""
         return self.keys.get(path) or self.value_place(path)
 
-    def value_place(self, path: Path) -> tuple[int, int]:
+    def value_place(self, path: Path) -> Position:
         """The position of a value. If it isn't written: that of the key of the nearest section around it."""
         if path in self.values:
             return self.values[path]
@@ -151,13 +158,13 @@ def _binary(character: str) -> Problem:
     return Problem("binary-file", (), what, todo="Give the path of a cluster file: YAML in UTF-8.")
 
 
-def _position(before: str) -> tuple[int, int]:
+def _position(before: str) -> Position:
     """Line and column, from 0, of the end of this text."""
     lines = _LINE_BREAK.split(before)
     return len(lines) - 1, len(lines[-1])
 
 
-def _fatal(document: Document, problem: Problem, where: tuple[int, int] = (0, 0)) -> ClusterFileError:
+def _fatal(document: Document, problem: Problem, where: Position = (0, 0)) -> ClusterFileError:
     document.findings.append(document.finding(problem, where))
     return document.fail()
 
@@ -168,25 +175,23 @@ class _Reader:
     def __init__(self, document: Document, text: str) -> None:
         self.document = document
         self.events = self._bounded(YAML(typ="safe", pure=True).parse(text))
+        self.last: Event | None = None
 
     def read(self) -> None:
         try:
             self.document.data = self._document()
         except MarkedYAMLError as error:
-            mark = error.problem_mark or error.context_mark
-            where = (mark.line, mark.column) if mark else (0, 0)
-            for number, line in enumerate(self.document.lines[: where[0] + 1]):
-                if joined := joined_key(line):
-                    raise _fatal(self.document, missing_space((), joined), (number, line.index(":"))) from None
-            raise _fatal(self.document, *_syntax(error, where)) from None
+            raise _fatal(self.document, *cause(error, self.last, self.document.lines)) from None
         except (YAMLError, ValueError, OverflowError) as error:  # ruamel lets int() and chr() fail in escapes
-            raise _fatal(self.document, Problem("not-yaml", (), f"this is not YAML: {error}")) from None
+            where = start(self.last) if self.last else (0, 0)
+            raise _fatal(self.document, Problem("not-yaml", (), f"this is not YAML: {error}"), where) from None
 
     def _bounded(self, events: Iterator[Event]) -> Iterator[Event]:
         for count, event in enumerate(events):
             if count > MOST_EVENTS:
                 what = f"the file has more than {MOST_EVENTS:,} keys and values, the limit for a cluster file"
-                raise _fatal(self.document, Problem("too-large", (), what), _start(event))
+                raise _fatal(self.document, Problem("too-large", (), what), start(event))
+            self.last = event
             yield event
 
     def _document(self) -> Any:
@@ -201,14 +206,18 @@ class _Reader:
         if not isinstance(event := next(self.events), StreamEndEvent):
             what = "a second YAML document begins here"
             problem = Problem("many-documents", (), what, todo="Write each cluster into its own file, without `---`.")
-            raise _fatal(self.document, problem, _start(event))
+            raise _fatal(self.document, problem, start(event))
         return data
 
     def _value(self, event: Event, path: Path) -> Any:
-        self.document.values.setdefault(path, _start(event))
+        # A missing value, or a block as a whole, is shown at its key: the parser has them on a later line.
+        is_missing = isinstance(event, ScalarEvent) and not event.value and not event.style
+        key = self.document.keys.get(path, start(event))
+        at_key = key[0] < start(event)[0] and (is_missing or not isinstance(event, ScalarEvent))
+        self.document.values.setdefault(path, key if at_key else start(event))
         if len(path) > DEEPEST:
             what = f"this is nested more than {DEEPEST} levels deep"
-            raise _fatal(self.document, Problem("too-deep", (), what), _start(event))
+            raise _fatal(self.document, Problem("too-deep", (), what), start(event))
         if isinstance(event, AliasEvent):
             todo = "Write the value itself here."
             self._note(event, path, "alias", "a cluster file can't contain aliases (`*name`)", todo)
@@ -228,6 +237,10 @@ class _Reader:
     def _list(self, path: Path) -> list[Any]:
         items: list[Any] = []
         while not isinstance(event := next(self.events), SequenceEndEvent):
+            if isinstance(event, ScalarEvent) and not event.style and not {"settings", "waivers"} & {*path}:
+                first, lines = event.start_mark.line, self.document.lines
+                if first < event.end_mark.line and all(re.match(" *- ", line) for line in lines[first : first + 2]):
+                    raise _fatal(self.document, *misindented(lines, first + 1, first))  # YAML reads one item, `a - b`
             items.append(self._value(event, (*path, len(items))))
         return items
 
@@ -246,45 +259,18 @@ class _Reader:
                 what = f"{quoted(key)} is already set on line {line}"
                 means = "A YAML parser would silently drop one of the two values."
                 problem = Problem("duplicate-key", inner, what, means, "Remove one of them.")
-                self.document.findings.append(self.document.finding(problem, _start(event)))
-                self._value(next(self.events), inner)
+                self.document.findings.append(self.document.finding(problem, start(event)))
+                self._value(next(self.events), (*inner, f"line {event.start_mark.line}"))
                 continue
-            self.document.keys.setdefault(inner, _start(event))
+            self.document.keys.setdefault(inner, start(event))
             mapping[key] = self._value(next(self.events), inner)
+            if key == "<<" and any(each in self.document.broken for each in (inner, (*inner, 0))):
+                self.document.broken.add(path)  # the merge would have added keys
         return mapping
 
     def _note(self, event: Event, path: Path, code: str, what: str, todo: str) -> None:
-        self.document.findings.append(self.document.finding(Problem(code, path, what, todo=todo), _start(event)))
+        self.document.findings.append(self.document.finding(Problem(code, path, what, todo=todo), start(event)))
         self.document.broken.add(path)
-
-
-def _syntax(error: MarkedYAMLError, where: tuple[int, int]) -> tuple[Problem, tuple[int, int]]:
-    """The problem of text that isn't YAML, and its place."""
-    begun = error.context_mark
-    if begun and "while parsing a flow" in (error.context or ""):
-        bracket = "[" if "sequence" in error.context else "{"
-        todo = f"Add `{']' if bracket == '[' else '}'}` at its end, or a comma between two values."
-        return Problem("not-yaml", (), f"this `{bracket}` isn't closed, or lacks a comma", todo=todo), (
-            begun.line,
-            begun.column,
-        )
-    if begun and "expected <block end>" in (error.problem or ""):
-        what = f"the indentation of this line doesn't fit line {begun.line + 1}"
-        return Problem("not-yaml", (), what, todo="Indent all keys of a section by the same number of spaces."), where
-    what = f"this is not YAML: {error.problem or error.context}".replace("\0", "end of file")
-    return Problem("not-yaml", (), what), where
-
-
-def joined_key(text: str) -> str:
-    """The key in a line or value like `key:value`, where a space is missing after the colon. Otherwise empty."""
-    match = re.match(r"\s*(?:- )?([a-z][\w-]*):(?=[^\s/:])(?![\w.:-]*: )", text)
-    return match[1] if match else ""
-
-
-def missing_space(path: Path, key: str) -> Problem:
-    """The problem of a value like `key:value`."""
-    what = f"a space is missing after `{key}:`"
-    return Problem("not-yaml", path, what, "YAML reads the whole word as one text.", f"Write `{key}: VALUE`.")
 
 
 def scalar(text: str) -> str | int | bool | None:
@@ -297,7 +283,3 @@ def scalar(text: str) -> str | int | bool | None:
     if text in ("true", "false"):
         return text == "true"
     return int(text) if re.fullmatch("[-+]?(0|[1-9][0-9]{0,17})", text) else text
-
-
-def _start(event: Event) -> tuple[int, int]:
-    return event.start_mark.line, event.start_mark.column

@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterator
-from itertools import chain
 
 from quorate.cluster.facility import Kind
 from quorate.cluster.findings import Path, Problem, quoted, suggestion
@@ -32,9 +31,10 @@ _Needed = tuple[str, bool]
 def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
     """All problems of the facility."""
     yield from _names(written.facility, cluster)
-    for path, word, name in chain(_of_facility(written.facility), _of_cluster(written)):
+    references = [*_of_facility(written.facility), *_of_cluster(written)]
+    for path, word, name in references:
         yield from _reference(path, word, name, cluster)
-    yield from _dependency_cycles(cluster)
+    yield from _dependency_cycles(cluster, references)
     yield from _adapters(cluster)
 
 
@@ -138,7 +138,7 @@ def _example(word: str, name: str) -> str:
     return f"`facility: {{{sections.get(word, 'parts')}: {{{name}: }}}}`"
 
 
-def _dependency_cycles(cluster: Cluster) -> Iterator[Problem]:
+def _dependency_cycles(cluster: Cluster, references: list[tuple[Path, str, str]]) -> Iterator[Problem]:
     """Parts and nodes that need each other: none could ever start, and the dependency graph would have no end."""
     done: set[_Needed] = set()
     for first in [(name, True) for name in (*cluster.facility.parts, *cluster.all_hosts)]:
@@ -151,7 +151,9 @@ def _dependency_cycles(cluster: Cluster) -> Iterator[Problem]:
                 what = f"these parts depend on each other in a cycle: {', '.join(map(quoted, cycle))}"
                 means = "After a failure of one, none of them could start again."
                 todo = "Make one of them depend on another part."
-                yield Problem("circle", _place(following[0], cluster), what, means, todo, at_key=True)
+                own, needed = _place(following[0], cluster), [*cycle, *cycle][1]
+                named = (at for at, word, name in references if name == needed and at[: len(own) + 1] == (*own, word))
+                yield Problem("circle", next(named, own), what, means, todo, at_key=True)
                 return
             if following is None:
                 done.add(last)
@@ -189,14 +191,13 @@ def _adapters(cluster: Cluster) -> Iterator[Problem]:
     for node in cluster.all_hosts.values():
         nics = {nic for link in node.links.values() for nic in link.nics}
         for card, on_card in node.cards.items():
-            for nic in on_card:
+            for index, nic in enumerate(on_card):
                 if nic not in nics:
                     yield Problem(
                         "undeclared-nic",
-                        (*cluster.place_of(node.name), "cards", card),
+                        (*cluster.place_of(node.name), "cards", card, index),
                         f"no link of {node.name} uses {quoted(nic)}",
                         todo=suggestion(nic, sorted(nics)) or "Add `nic` to the links of the node.",
-                        also=((*cluster.place_of(node.name), "links"),),
+                        also=((*cluster.place_of(node.name), "links"), ("networks",)),
                         whole=True,
-                        at_key=True,
                     )

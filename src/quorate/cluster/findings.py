@@ -4,7 +4,7 @@ import difflib
 import enum
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from quorate.errors import InputError
@@ -44,7 +44,8 @@ class Problem:
         what: the mistake, in a sentence.
         means: the consequence.
         todo: the fix.
-        also: other values involved. If one of them has a finding itself, this problem is dropped.
+        also: other values involved. If one of them has a finding itself, this problem is dropped. If `path`
+            has a default, the finding points to the first of them that is written.
         whole: drop this problem also if any value below `path` or `also` has a finding.
         at_key: point to the key, not to its value.
         severity: error or warning.
@@ -108,13 +109,24 @@ def quoted(value: object, longest: int = 40) -> str:
     return f"`{text if len(text) <= longest else text[: longest - 3] + '...'}`"
 
 
+def repeated(items: Sequence[object]) -> Path:
+    """The path in a list of the first item that is listed twice. Empty if there is none."""
+    first: dict[object, int] = {}
+    return next(((index,) for index, item in enumerate(items) if first.setdefault(item, index) != index), ())
+
+
+def nearest(word: str, known: Iterable[str]) -> str:
+    """The known word that a misspelt one stands for. Empty if none is similar."""
+    return next(iter(difflib.get_close_matches(word[:100], list(known), n=1)), "")
+
+
 def suggestion(word: str, known: Iterable[str], *, within: str = "") -> str:
     """Suggests the known word nearest to a misspelt one, or else lists the known words. Empty if there are none.
 
     `within` is the whole input if the word is one part of it, as in `ctl1,ctl2`. The suggestion then repeats all of it.
     """
     known = list(known)
-    if near := difflib.get_close_matches(word[:100], known, n=1):
-        corrected = re.sub(rf"(?<![^,:]){re.escape(word)}(?![^,:])", lambda _: near[0], within, count=1)
-        return f"Did you mean {quoted(corrected or near[0], _LONGEST_QUOTE)}?"
+    if near := nearest(word, known):
+        corrected = re.sub(rf"(?<![^,:]){re.escape(word)}(?![^,:])", lambda _: near, within, count=1)
+        return f"Did you mean {quoted(corrected or near, _LONGEST_QUOTE)}?"
     return f"Choose one of: {', '.join(quoted(name) for name in known)}." if known else ""

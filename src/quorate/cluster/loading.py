@@ -13,10 +13,11 @@ from pydantic_core import ErrorDetails
 
 from quorate.cluster import checks
 from quorate.cluster.defaults import work_out
-from quorate.cluster.document import Document, joined_key, missing_space, parse
-from quorate.cluster.findings import Finding, Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.document import Document, parse
+from quorate.cluster.findings import Finding, Path, Problem, Severity, nearest, quoted, suggestion
 from quorate.cluster.model import Cluster
 from quorate.cluster.schema import MOST_NETWORKS, MOST_NODES, WrittenCluster, model_at
+from quorate.cluster.syntax import joined_key, missing_space
 from quorate.cluster.values import kind
 
 HOSTS = {"nodes": "ctl1 ctl2 ctl3", "compute-nodes": "cmp1 cmp2"}
@@ -78,6 +79,9 @@ def read(text: bytes, source: str) -> Loaded:
         path: f"{DEFAULT}{origin}" if isinstance(origin, str) else f"line {document.value_place(origin)[0] + 1}"
         for path, origin in worked.origins.items()
     }
+    for path, origin in worked.origins.items():
+        if isinstance(origin, tuple) and origin != path:  # inherited
+            document.keys[path] = document.key_place(origin)
     return Loaded(cluster, origins, tuple(document.findings), document)
 
 
@@ -117,9 +121,20 @@ def _pdus_as_mappings(document: Document) -> None:
                 continue
             path: Path = ("facility", "racks", rack, "pdus", pdu)
             pdus[pdu] = {"power": power}
-            document.values[(*path, "power")] = document.values[path]
-            for index in range(len(power)) if isinstance(power, list) else ():
-                document.values[(*path, "power", index)] = document.values[(*path, index)]
+            _move(document, power, path, (*path, "power"))
+
+
+def _move(document: Document, value: object, old: Path, new: Path) -> None:
+    """Gives a value, and all in it, their positions and findings under a new path."""
+    for places in (document.keys, document.values):
+        if old in places:
+            places[new] = places[old]
+    if old in document.broken:
+        document.broken.add(new)
+    for step, inner in (
+        value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
+    ):
+        _move(document, inner, (*old, step), (*new, step))
 
 
 def _validated(document: Document) -> WrittenCluster:
@@ -143,6 +158,10 @@ def _remove(document: Document, error: ErrorDetails) -> None:
     else:
         del holder[key]
     document.broken.add(error["loc"])
+    if error["type"] == "extra_forbidden":  # the intended key is missing only because of this one
+        meant = nearest(str(key).lower(), model_at(tuple(above)).keys())
+        if meant and meant not in holder:
+            document.broken.add((*above, meant))
 
 
 def _problem(error: ErrorDetails) -> Problem:
@@ -153,7 +172,8 @@ def _problem(error: ErrorDetails) -> Problem:
             todo = context["todo"]
             if context["code"] == "wrong-type" and "list" in context["what"] and isinstance(error["input"], str):
                 todo = _as_list(error["input"])
-            return Problem(context["code"], path, context["what"], context["means"], todo)
+            path = (*path, *context["at"])
+            return Problem(context["code"], path, context["what"], context["means"], todo, at_key=context["at_key"])
         case "extra_forbidden":
             return _unknown_key(path)
         case "too_long":

@@ -62,7 +62,7 @@ def _hosts(network: ProviderNetwork, cluster: Cluster) -> Iterator[Problem]:
 
 def _undeclared(path: Path, host: str, cluster: Cluster, what: str, *, at_key: bool = False) -> Problem:
     what = f"{what}, which is declared neither under `compute-nodes` nor under `nodes`"
-    also: tuple[Path, ...] = (("nodes",), ("compute-nodes",))
+    also: tuple[Path, ...] = (("nodes", host), ("compute-nodes", host), ("services", "network", "on"))
     return Problem("undeclared-node", path, what, todo=suggestion(host, cluster.all_hosts), also=also, at_key=at_key)
 
 
@@ -104,12 +104,13 @@ def _shared_interface(one: ProviderNetwork, other: ProviderNetwork) -> Iterator[
 
 
 def _vlans(network: ProviderNetwork) -> Iterator[Problem]:
-    for (first, last), (next_, end) in pairwise(sorted(network.vlans)):
+    ranges = sorted((*vlans, index) for index, vlans in enumerate(network.vlans))
+    for (first, last, one), (next_, end, other) in pairwise(ranges):
         if next_ <= last:
             shared = f"VLAN {next_}" if next_ == min(last, end) else f"VLANs {next_} to {min(last, end)}"
             yield Problem(
                 "vlans-overlap",
-                (*PROVIDER_NETWORKS, network.name, "vlans"),
+                (*PROVIDER_NETWORKS, network.name, "vlans", max(one, other)),
                 f"two ranges of {network.name} have {shared}: {first}-{last} and {next_}-{end}",
                 todo="Write each ID once.",
             )
@@ -133,11 +134,13 @@ def _one_gateway(network: ProviderNetwork, service: NetworkService) -> Iterator[
 
 
 def _gateways(gateways: Iterable[str], cluster: Cluster) -> Iterator[Problem]:
+    networks = cluster.services.network.provider_networks.values() if cluster.services.network else ()
+    is_misspelt = any(host not in cluster.all_hosts for network in networks for host in network.on)
     for index, host in enumerate(gateways):
         path = (*GATEWAYS, index)
         if host not in cluster.all_hosts:
             yield _undeclared(path, host, cluster, f"{quoted(host)} is a gateway")
-        elif not cluster.provider_interfaces(host):
+        elif not cluster.provider_interfaces(host) and not is_misspelt:
             yield Problem(
                 "idle-gateway",
                 path,

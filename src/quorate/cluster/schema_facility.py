@@ -14,7 +14,7 @@ from pydantic import BeforeValidator, Field
 from quorate.cluster.facility import Kind, Need
 from quorate.cluster.findings import Path, quoted
 from quorate.cluster.schema_base import Written
-from quorate.cluster.values import Duration, kind, text, wrong
+from quorate.cluster.values import Duration, items, kind, text, within, wrong
 
 _SO_MANY_OF = re.compile(r"([1-9][0-9]{0,5}) of")
 EXAMPLE = "`[a, b]` (any of them), `{all: [a, b]}` or `{2 of: [a, b, c]}`"
@@ -52,13 +52,14 @@ def _need(value: object, path: Path, places: list[tuple[Path, str]], *, all_of: 
     if isinstance(value, dict) and len(value) == 1:
         ((word, inner),) = value.items()
         if not isinstance(inner, list) or not inner:
-            raise wrong("bad-need", f"{quoted(word)} must have a list of names", f"For example {EXAMPLE}.")
+            what = f"{quoted(word)} must have a list of names"
+            raise wrong("bad-need", what, f"For example {EXAMPLE}.", at=(*path, word))
         of = _entries(inner, (*path, word), places)
-        return Need(count=_count(word, len(of)), of=of)
-    what = "an empty list" if value == [] else kind(value)
-    raise wrong(
-        "bad-need", f"this is {what}, but must be the name of a part or a list of names", f"For example {EXAMPLE}."
-    )
+        with within(*path, word):
+            return Need(count=_count(word, len(of)), of=of)
+    given = "an empty list" if value == [] else kind(value)
+    what = f"this is {given}, but must be the name of a part or a list of names"
+    raise wrong("bad-need", what, f"For example {EXAMPLE}.", at=path)
 
 
 def _entries(values: list[object], path: Path, places: list[tuple[Path, str]]) -> tuple[str | Need, ...]:
@@ -69,11 +70,11 @@ def _count(word: str, among: int) -> int:
     if word in ("all", "any"):
         return among if word == "all" else 1
     if not (match := _SO_MANY_OF.fullmatch(word)):
-        raise wrong("bad-need", f"{quoted(word)} must be `any`, `all` or a number with `of`", f"For example {EXAMPLE}.")
+        what = f"{quoted(word)} must be `any`, `all` or a number with `of`"
+        raise wrong("bad-need", what, f"For example {EXAMPLE}.", at_key=True)
     if (count := int(match[1])) > among:
-        raise wrong(
-            "bad-need", f"{quoted(word)} can never be met: only {among} listed", "List more parts, or lower the number."
-        )
+        what = f"{quoted(word)} can never be met: only {among} listed"
+        raise wrong("bad-need", what, "List more parts, or lower the number.", at_key=True)
     return count
 
 
@@ -93,8 +94,7 @@ def _sentence(value: object) -> str:
 
 
 def _one_or_more(value: object) -> tuple[str, ...]:
-    names = value if isinstance(value, list) and value else [value]
-    return tuple(text(name, "sw-n1") for name in names)
+    return items(lambda name: text(name, "sw-n1"), value) or (text(value, "sw-n1"),)
 
 
 def _tuple(value: object) -> object:
@@ -106,10 +106,17 @@ def _tuple(value: object) -> object:
 
 
 def _cards(value: object) -> dict[str, tuple[str, ...]]:
-    if not isinstance(value, dict) or not all(isinstance(nics, list) and nics for nics in value.values()):
-        todo = "For example `{card-1: [eno1, eno2]}`."
-        raise wrong("wrong-type", "this must be a mapping from network adapters to lists of their interfaces", todo)
-    return {card: tuple(text(nic, "eno1") for nic in nics) for card, nics in value.items()}
+    what = "this must be a mapping from network adapters to lists of their interfaces"
+    error = wrong("wrong-type", what, "For example `{card-1: [eno1, eno2]}`.")
+    if not isinstance(value, dict):
+        raise error
+    cards = {}
+    for card, nics in value.items():
+        with within(card):
+            if not isinstance(nics, list) or not nics:
+                raise error
+            cards[card] = items(lambda nic: text(nic, "eno1"), nics)
+    return cards
 
 
 Any = Annotated[WrittenNeed | None, BeforeValidator(_any_of)]

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.findings import Path, Problem, Severity, quoted, repeated, suggestion
 from quorate.cluster.model import Api, Cluster, Database, Messaging, is_replicated
 from quorate.cluster.schema import DEPENDS_ON, WrittenCluster
 
@@ -40,18 +40,18 @@ def _placed_on_declared_nodes(written: WrittenCluster, cluster: Cluster) -> Iter
                     ("services", name, "on", index),
                     f"{name} is placed on {quoted(node)}, which isn't declared under `nodes`",
                     todo=suggestion(node, cluster.nodes),
-                    also=(("nodes",),),
+                    also=(("nodes", node),),
                 )
 
 
 def _placed_on_enough_nodes(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
     """Each service needs enough nodes to tolerate the loss of any one."""
     for name, service in cluster.services.declared().items():
-        path: Path = ("services", name, "on")
+        twice = repeated(service.on)
+        path: Path = ("services", name, "on", *twice)
         count = len(service.on)
         also: tuple[Path, ...] = (("nodes",), ("services", name, "replicated_by"), ("services", name, "store"))
         on_volume = is_replicated(service)
-        twice = count > len(set(service.on))
         if on_volume and (count != 2 or twice):
             what = f"a DRBD volume needs exactly two nodes, not {'one twice' if twice else count}"
             means = "DRBD 8.4 replicates to exactly one peer."
@@ -109,7 +109,7 @@ def _arbitrator_is_a_third_node(_written: WrittenCluster, cluster: Cluster) -> I
     path = (*above, "arbitrator")
     if node not in cluster.nodes:
         what = f"the arbitrator is placed on {quoted(node)}, which isn't declared under `nodes`"
-        yield Problem("undeclared-node", path, what, todo=suggestion(node, cluster.nodes), also=(("nodes",),))
+        yield Problem("undeclared-node", path, what, todo=suggestion(node, cluster.nodes), also=(("nodes", node),))
     elif node in database.on:
         what, means = f"{node} has both a server and the arbitrator", "Its failure would take two of the three votes."
         yield Problem("galera-nodes", path, what, means, "Name a node that isn't in `on`.", also=((*above, "on"),))
@@ -173,6 +173,7 @@ def _schedules_can_be_kept(written: WrittenCluster, cluster: Cluster) -> Iterato
             "`keep` needs a schedule",
             "Only the schedule deletes backups.",
             "Write `every`, for example `every: 6h`. Or remove `keep`, and delete old backups yourself.",
+            also=((*path, "every"),),
         )
     if backup and backup.keep and backup.every and backup.keep < backup.every:
         what = "`keep` is shorter than `every`"

@@ -14,7 +14,7 @@ from pydantic import BeforeValidator
 
 from quorate.cluster.findings import quoted, suggestion
 from quorate.cluster.model import Store
-from quorate.cluster.values import kind, wrong
+from quorate.cluster.values import kind, within, wrong
 
 IMAGE_FOLDER = PurePosixPath("/var/lib/quorate/image")
 """The mount point of an image store on NFS."""
@@ -48,29 +48,38 @@ class Stores:
         either = "".join(f"`{name}` or " for name in self.built_in)
         todo = f"Write {either}one of {', '.join(self.external)} with its options: `{self.example}`."
         if not isinstance(value, dict) or len(value) != 1:
-            raise wrong("bad-store", f"this is {kind(value)}, but must be {either}one store with its options", todo)
+            second = tuple(value)[1:2] if isinstance(value, dict) else ()
+            what = f"this is {kind(value)}, but must be {either}one store with its options"
+            raise wrong("bad-store", what, todo, at=second, at_key=bool(second))
         ((name, options),) = value.items()
+        with within(name):
+            return self._external(name, options, todo)
+
+    def _external(self, name: str, options: object, todo: str) -> Store:
         if name in self.built_in:
-            raise wrong("bad-store", f"`{name}` has no options here", f"Write only `{name}`.")
-        if name not in self.external and not re.fullmatch(self.driver, str(name), re.ASCII):
+            raise wrong("bad-store", f"`{name}` has no options here", f"Write only `{name}`.", at_key=True)
+        if name not in self.external and not re.fullmatch(self.driver, name, re.ASCII):
             known = [*self.built_in, *self.external]
-            raise wrong("unknown-word", f"{quoted(name)} is not {self.what}", suggestion(str(name), known))
-        if not isinstance(options, dict) or not all(isinstance(option, str) for option in options.values()):
-            raise wrong("bad-store", f"the options of {name} must be a mapping from option names to text", todo)
+            raise wrong("unknown-word", f"{quoted(name)} is not {self.what}", suggestion(name, known), at_key=True)
+        no_text = wrong("bad-store", f"the options of {name} must be a mapping from option names to text", todo)
+        if not isinstance(options, dict):
+            raise no_text
         for option, given in options.items():
-            self._check(option, given)
+            with within(option):
+                if not isinstance(given, str):
+                    raise no_text
+                self._check(option, given)
         if name == "nfs":
             _check_export(options)
             self.of_nfs(options)
         return Store(kind=name, options=options)
 
     def _check(self, option: str, given: str) -> None:
-        if not re.fullmatch(r"[a-z0-9_]+", option) or not given.isprintable():
-            raise wrong(
-                "bad-store",
-                f"{quoted(option)} is not a valid option for {self.program}, or its value has control characters",
-                f"{self.program}'s documentation lists the options of each store.",
-            )
+        if not re.fullmatch(r"[a-z0-9_]+", option):
+            todo = f"{self.program}'s documentation lists the options of each store."
+            raise wrong("bad-store", f"{quoted(option)} is not a valid option for {self.program}", todo, at_key=True)
+        if not given.isprintable():
+            raise wrong("bad-store", f"the value of {quoted(option)} must be one line of visible characters")
         if re.search("password|secret(?!_uuid)|_key$", option):
             means = "Cluster files are copied, mailed and committed, which would expose it."
             section = f"{{{self.section}: {{{option}: {{secret: NAME}}}}}}"
@@ -84,10 +93,11 @@ def _check_export(options: Mapping[str, str]) -> None:
     """Checks the export and its mount options (nfs(5))."""
     if not re.fullmatch(r"[^\s:/]+:/\S*|\[[0-9a-fA-F:]+\]:/\S*", options.get("export", "")):
         todo = "Write `export: SERVER:/PATH`, with the path from exports(5) on the server."
-        raise wrong("bad-store", "nfs needs the option `export`, the folder to mount", todo)
+        raise wrong("bad-store", "nfs needs the option `export`, the folder to mount", todo, at=("export",))
     if re.search(r"\b(nfs)?vers=[23]\b", options.get("mount_options", "")):
         means = "Older versions need a port mapper on every node, which listens on all networks."
-        raise wrong("bad-store", "the store needs NFS 4 or newer", "Write `nfsvers=4.2` in `mount_options`.", means)
+        todo = "Write `nfsvers=4.2` in `mount_options`."
+        raise wrong("bad-store", "the store needs NFS 4 or newer", todo, means, at=("mount_options",))
 
 
 def _images_on_export(options: Mapping[str, str]) -> None:
@@ -100,7 +110,7 @@ def _images_on_export(options: Mapping[str, str]) -> None:
         if not path.is_relative_to(IMAGE_FOLDER) or ".." in path.parts:
             what = f"{quoted(option)} is outside `{IMAGE_FOLDER}`, the mount point of the NFS export"
             means = "Glance would store images on the local disk of one node, where the other nodes can't read them."
-            raise wrong("bad-store", what, f"Remove it, or write a folder under `{IMAGE_FOLDER}`.", means)
+            raise wrong("bad-store", what, f"Remove it, or write a folder under `{IMAGE_FOLDER}`.", means, at=(option,))
 
 
 IMAGES = Stores(

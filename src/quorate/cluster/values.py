@@ -4,25 +4,52 @@ An invalid value raises `wrong(...)`, which `loading.py` turns into a finding. N
 """
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from datetime import timedelta
 from ipaddress import IPv4Address, IPv4Network
-from typing import Annotated
+from typing import Annotated, TypeVar
 
 from pydantic import BeforeValidator
 from pydantic_core import PydanticCustomError
 
 from quorate.cluster import backup_places, units
-from quorate.cluster.findings import quoted, suggestion
+from quorate.cluster.findings import Path, quoted, repeated, suggestion
 from quorate.cluster.model import Use, Vlans
+
+T = TypeVar("T")
 
 SMALLEST_VOLUME = 512 << 20
 """Bytes. The redo log of a database alone takes 96 MiB (MariaDB's innodb_log_file_size)."""
 
 
-def wrong(code: str, what: str, todo: str = "", means: str = "") -> PydanticCustomError:
-    """A finding about one value, as an error that pydantic passes on."""
-    return PydanticCustomError("quorate", "{what}", {"code": code, "what": what, "todo": todo, "means": means})
+def wrong(
+    code: str, what: str, todo: str = "", means: str = "", *, at: Path = (), at_key: bool = False
+) -> PydanticCustomError:
+    """A finding about one value, as an error that pydantic passes on. `at` is the path of the cause in the value."""
+    context = {"code": code, "what": what, "todo": todo, "means": means, "at": at, "at_key": at_key}
+    return PydanticCustomError("quorate", "{what}", context)
+
+
+@contextmanager
+def within(*path: str | int) -> Iterator[None]:
+    """Findings of this block are about a part of the value."""
+    try:
+        yield
+    except PydanticCustomError as error:
+        context = error.context or {}
+        raise wrong(**context | {"at": (*path, *context["at"])}) from None
+
+
+def items(check: Callable[[object], T], value: object) -> tuple[T, ...]:
+    """Checks each item of a list, or a single value. A finding points to its item."""
+    if not isinstance(value, list):
+        return (check(value),)
+    checked = []
+    for index, item in enumerate(value):
+        with within(index):
+            checked.append(check(item))
+    return tuple(checked)
 
 
 def kind(value: object) -> str:
@@ -191,24 +218,27 @@ def _region(value: object) -> str:
     return written
 
 
+def _interface_name(value: object) -> str:
+    written = text(value, "eno1")
+    if not re.fullmatch(r"[\w.-]{1,15}", written, re.ASCII) or written in (".", ".."):  # IFNAMSIZ of if.h
+        what = f"{quoted(written)} is not the name of a network interface"
+        raise wrong("bad-nic", what, "For example `eno1`, or `[eno1, eno2]` for a bond.")
+    return written
+
+
 def _interfaces(value: object) -> tuple[str, ...]:
     """One interface, or those of a bond."""
-    names = value if isinstance(value, list) and value else [value]
-    for name in names:
-        written = text(name, "eno1")
-        if not re.fullmatch(r"[\w.-]{1,15}", written, re.ASCII) or written in (".", ".."):  # IFNAMSIZ of if.h
-            what = f"{quoted(written)} is not the name of a network interface"
-            raise wrong("bad-nic", what, "For example `eno1`, or `[eno1, eno2]` for a bond.")
-    if len(set(names)) < len(names):
-        raise wrong("bad-nic", "an interface is listed twice in this bond", "List each interface once.")
-    return tuple(names)
+    names = items(_interface_name, value) or (_interface_name(value),)
+    if twice := repeated(names):
+        raise wrong("bad-nic", "an interface is listed twice in this bond", "List each interface once.", at=twice)
+    return names
 
 
 def _interface(value: object) -> str:
     if isinstance(value, list):
         what = "this is a list, but must be one interface"
         raise wrong("bad-nic", what, "For a bond, write the bond's own interface, such as `bond0`.")
-    (name,) = _interfaces(value)
+    name = _interface_name(value)
     if name.startswith("-"):
         raise wrong("bad-nic", f"{quoted(name)} is not the name of a network interface", "For example `eno2`.")
     return name
@@ -230,7 +260,7 @@ def _processes(value: object) -> int:
 
 def _vlans(value: object) -> tuple[Vlans, ...]:
     """VLAN IDs and ranges of them: `100-199`, `300`, or a list."""
-    return tuple(map(_vlan_range, value if isinstance(value, list) else [value]))
+    return items(_vlan_range, value)
 
 
 def _vlan_range(value: object) -> Vlans:
@@ -264,18 +294,20 @@ def _cipher(value: object) -> int:
 
 
 def _list(value: object) -> tuple[str, ...]:
-    if not isinstance(value, list) or not all(isinstance(name, str) for name in value):
-        raise wrong("wrong-type", "this must be a list of node names", "For example `[ctl1, ctl2, ctl3]`.")
-    return tuple(value)
+    def name(item: object) -> str:
+        if not isinstance(value, list) or not isinstance(item, str):
+            raise wrong("wrong-type", "this must be a list of node names", "For example `[ctl1, ctl2, ctl3]`.")
+        return item
+
+    return items(name, value)
 
 
 def _names(value: object) -> tuple[str, ...]:
-    value = _list(value)
-    if not value or len(set(value)) < len(value):
-        if not value:
-            raise wrong("bad-placement", "the list is empty, so the service would run on no node", "List its nodes.")
-        raise wrong("bad-placement", "a node is listed twice", "List each node once.")
-    return value
+    if not (names := _list(value)):
+        raise wrong("bad-placement", "the list is empty, so the service would run on no node", "List its nodes.")
+    if twice := repeated(names):
+        raise wrong("bad-placement", "a node is listed twice", "List each node once.", at=twice)
+    return names
 
 
 def _name(value: object) -> str:
@@ -285,9 +317,10 @@ def _name(value: object) -> str:
 def _uses(value: object) -> frozenset[Use]:
     if not isinstance(value, list):
         raise wrong("wrong-type", f"this is {kind(value)}, but must be a list", "For example `[ssh, ring]`.")
-    for word in value:
+    for index, word in enumerate(value):
         if word not in list(Use):
-            raise wrong("unknown-word", f"{quoted(word)} is not a valid use of a network", suggestion(str(word), Use))
+            what = f"{quoted(word)} is not a valid use of a network"
+            raise wrong("unknown-word", what, suggestion(str(word), Use), at=(index,))
     return frozenset(map(Use, value))
 
 

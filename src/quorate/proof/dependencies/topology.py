@@ -239,7 +239,7 @@ def _promises(cluster: Cluster, known: Mapping[str, Downtime], waivers: Sequence
             lines.append(f"{minutes(figures.takeovers)}: failovers, {figures.takeovers_a_year:.2f} per year")
         code = "downtime-promise"
         means = "\n  ".join([RULES[code].why, *lines])
-        problem = Problem(code, ("objectives", name), what, means, RULES[code].fix, at_key=True)
+        problem = Problem(code, ("objectives", name, "per_year"), what, means, RULES[code].fix, at_key=True)
         waiver = _waiver(code, name, waivers)
         found.append(Weakness(code, Severity.ERROR, (), (name,), tuple(lines), figures.minutes, problem, waiver))
     return found
