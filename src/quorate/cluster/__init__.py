@@ -5,6 +5,7 @@ Pure: no module here touches a disk or a network.
 loading            from a file's bytes to a `Cluster`, or to an error with all findings
 document           parses YAML into plain data, with the position of every key and value
 syntax             the line that causes a syntax error
+characters         invisible characters: where they are accepted, and their names
 encoding           decodes text files: UTF-8 or UTF-16, with or without a byte-order mark
 schema             the keys of the file, as written
 schema_base        the base of all sections: strict types, no unknown keys

@@ -6,6 +6,7 @@ can't expand. Time and memory are bounded for any input: the size is checked fir
 """
 
 import re
+from bisect import bisect_right
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from itertools import islice
@@ -27,6 +28,7 @@ from ruamel.yaml.events import (
     StreamStartEvent,
 )
 
+from quorate.cluster import characters
 from quorate.cluster.encoding import decode
 from quorate.cluster.findings import ClusterFileError, Finding, Path, Place, Problem, quoted
 from quorate.cluster.syntax import Position, cause, misindented, start
@@ -42,10 +44,6 @@ MOST_EVENTS = 20_000
 _LINE_BREAK = re.compile("\r\n|[\n\r]")
 _UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 _LEADING_TAB = re.compile(r"^ *\t\s*[^\s#]", re.MULTILINE)
-_OTHER_SPACE = re.compile(
-    r"""^(?: *|[^#"'\n]*[:,[{-] *)([\xa0\u1680\u2000-\u200b\u202f\u205f\u3000])[^#\n]*[^\s#]""", re.MULTILINE
-)
-"""A space from a web page or word processor, where YAML needs an ordinary one."""
 _MAY_BE_SECRET = re.compile("pass|secret|token|authkey", re.IGNORECASE)
 
 
@@ -62,6 +60,8 @@ class Document:
     findings: list[Finding] = field(default_factory=list)
     broken: set[Path] = field(default_factory=set)
     """Paths of values with a finding."""
+    invisible: dict[Position, str] = field(default_factory=dict)
+    """By the position of a key or value: an invisible character in it."""
 
     def find(self, problem: Problem) -> None:
         """Adds a problem as a finding, unless it only follows from another."""
@@ -69,11 +69,21 @@ class Document:
             written = (path for path in (problem.path, *problem.also) if path in self.values or path in self.keys)
             path = next(written, problem.path)
             where = self.key_place(path) if problem.at_key else self.value_place(path)
+            if (path in self.keys or path in self.values) and (character := self.invisible.get(where)):
+                problem = characters.explained(problem, character)
+                where = self._next(character, where)
             self.findings.append(self.finding(problem, where))
             if (
                 problem.code in ("bad-name", "undeclared-network") and problem.at_key
             ):  # other lines may have the intended name
-                self.broken.add((*path[:-1], str(path[-1]).lower()))
+                self.broken.add((*path[:-1], characters.visible(str(path[-1])).lower()))
+
+    def _next(self, character: str, where: Position) -> Position:
+        """The position of a character in the value that begins here, which may continue on the next line."""
+        line, column = where
+        lines = enumerate(self.lines[line : line + 2], line)
+        found = ((at, text.find(character, column if at == line else 0)) for at, text in lines)
+        return next((each for each in found if each[1] >= 0), where)
 
     def finding(self, problem: Problem, where: Position) -> Finding:
         """A problem at a line and column, both from 0."""
@@ -144,10 +154,6 @@ def _decode(text: bytes, document: Document) -> str:
         )
         where = _position(decoded[: decoded.index("\t", tab.start())])
         document.findings.append(document.finding(problem, where))
-    for space in islice(_OTHER_SPACE.finditer(decoded), MOST_SPACES):
-        what = f"this is a special space (U+{ord(space[1]):04X}), as web pages and word processors use"
-        problem = Problem("not-yaml", (), what, "YAML reads it as a letter.", "Replace it with an ordinary space.")
-        document.findings.append(document.finding(problem, _position(decoded[: space.start(1)])))
     if document.findings:
         raise document.fail()
     return decoded
@@ -176,15 +182,46 @@ class _Reader:
         self.document = document
         self.events = self._bounded(YAML(typ="safe", pure=True).parse(text))
         self.last: Event | None = None
+        self.texts: list[tuple[Position, Position]] = []
+        """The beginning and end of each value in which a special space is no mistake of syntax, in order."""
 
     def read(self) -> None:
         try:
             self.document.data = self._document()
         except MarkedYAMLError as error:
-            raise _fatal(self.document, *cause(error, self.last, self.document.lines)) from None
+            problem, where = cause(error, self.last, self.document.lines)
+            self._refuse_invisible(until=max(where[0], error.problem_mark.line if error.problem_mark else 0) + 1)
+            raise _fatal(self.document, problem, where) from None
         except (YAMLError, ValueError, OverflowError) as error:  # ruamel lets int() and chr() fail in escapes
             where = start(self.last) if self.last else (0, 0)
             raise _fatal(self.document, Problem("not-yaml", (), f"this is not YAML: {error}"), where) from None
+        self._refuse_invisible()
+
+    def _refuse_invisible(self, until: int | None = None) -> None:
+        """Raises for special spaces between values. Up to a syntax error, also for other invisible characters."""
+        found = (
+            self.document.finding(characters.misplaced(line[column]), (number, column))
+            for number, line in enumerate(self.document.lines[:until])
+            for column in characters.between_values(line)
+            if (until or characters.SPACE.match(line[column])) and not self._is_text((number, column))
+        )
+        if findings := list(islice(found, MOST_SPACES)):
+            self.document.findings += findings
+            raise self.document.fail()
+
+    def _is_text(self, where: Position) -> bool:
+        begun = bisect_right(self.texts, where, key=lambda text: text[0])
+        return begun > 0 and where < self.texts[begun - 1][1]
+
+    def _note_text(self, event: ScalarEvent, path: Path) -> None:
+        """Records quoted and free text. Without quotes, a further line of a setting may be meant as a key or item."""
+        (line, column), end = start(event), (event.end_mark.line, event.end_mark.column)
+        is_free = characters.is_free_text(path)
+        ends_in_key = self.document.lines[end[0]].startswith(":", end[1])
+        if event.style or (is_free and path[0] == "waivers" and not ends_in_key):
+            self.texts.append(((line, column), end))
+        elif is_free and self.document.lines[line][:column].strip():
+            self.texts.append(((line, column + 1), min(end, (line + 1, 0))))
 
     def _bounded(self, events: Iterator[Event]) -> Iterator[Event]:
         for count, event in enumerate(events):
@@ -192,6 +229,8 @@ class _Reader:
                 what = f"the file has more than {MOST_EVENTS:,} keys and values, the limit for a cluster file"
                 raise _fatal(self.document, Problem("too-large", (), what), start(event))
             self.last = event
+            if isinstance(event, ScalarEvent) and (character := characters.invisible(event.value)):
+                self.document.invisible[start(event)] = character
             yield event
 
     def _document(self) -> Any:
@@ -232,6 +271,7 @@ class _Reader:
         if isinstance(event, MappingStartEvent):
             return self._mapping(path)
         assert isinstance(event, ScalarEvent)
+        self._note_text(event, path)
         return scalar(event.value) if event.style is None else event.value
 
     def _list(self, path: Path) -> list[Any]:

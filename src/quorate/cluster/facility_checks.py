@@ -3,8 +3,9 @@
 import re
 from collections.abc import Iterator
 
+from quorate.cluster.characters import invisible
 from quorate.cluster.facility import Kind
-from quorate.cluster.findings import Path, Problem, quoted, suggestion
+from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
 from quorate.cluster.model import Cluster
 from quorate.cluster.schema import WrittenCluster, WrittenHost
 from quorate.cluster.schema_facility import SECTIONS, WrittenFacility, WrittenNeed, WrittenRack
@@ -36,6 +37,18 @@ def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
         yield from _reference(path, word, name, cluster)
     yield from _dependency_cycles(cluster, references)
     yield from _adapters(cluster)
+    yield from _waived_names(cluster)
+
+
+def _waived_names(cluster: Cluster) -> Iterator[Problem]:
+    """Names that only look like those of a finding. A warning, because released versions accept such files."""
+    for index, waiver in enumerate(cluster.waivers):
+        names: dict[Path, str] = {("where", number): name for number, name in enumerate(waiver.where)}
+        names[("finding",)] = waiver.finding
+        for path, name in names.items():
+            if invisible(name):
+                what, single = f"{quoted(name)} matches no finding", ("waivers", index, path[0])
+                yield Problem("bad-name", ("waivers", index, *path), what, also=(single,), severity=Severity.WARNING)
 
 
 def _names(written: WrittenFacility, cluster: Cluster) -> Iterator[Problem]:

@@ -11,6 +11,7 @@ from typing import Annotated
 
 from pydantic import BeforeValidator, Field
 
+from quorate.cluster import characters
 from quorate.cluster.facility import Kind, Need
 from quorate.cluster.findings import Path, quoted
 from quorate.cluster.schema_base import Written
@@ -87,9 +88,11 @@ def _day(value: object) -> date:
 
 
 def _sentence(value: object) -> str:
-    written = text(value, "second switch ordered")
-    if not written.strip() or not written.isprintable():
-        raise wrong("bad-reason", "the reason is empty or has control characters", "Write it as one line of text.")
+    written = text(value, "second switch ordered").rstrip("\n")  # as after `because: >`
+    if not characters.visible(written).strip():
+        raise wrong("bad-reason", "the reason is empty", "Write why you accept the finding.")
+    if characters.CONTROL.search(written):
+        raise wrong("bad-reason", "the reason has line breaks or control characters", "Write it as one line of text.")
     return written
 
 

@@ -13,8 +13,8 @@ SERVICE = "services: {database: }\n"
 @pytest.mark.parametrize(
     ("text", "line", "what", "todo"),
     [
-        ("cluster:\xa0lab\nnodes: [a, b, c]\n", 1, "a special space (U+00A0)", "ordinary space"),
-        ("cluster: lab\nnodes:\n\u3000a:\n  b:\n", 3, "a special space (U+3000)", "ordinary space"),
+        ("cluster:\xa0lab\nnodes: [a, b, c]\n", 1, "a no-break space (U+00A0)", "ordinary space"),
+        ("cluster: lab\nnodes:\n\u3000a:\n  b:\n", 3, "an ideographic space (U+3000)", "ordinary space"),
         ("cluster: lab\nnodes: [a, b, c\nservices: {database: }\n", 2, "this `[` isn't closed", "`]`"),
         (NODES + "services: {database: {port: 3307}\ntoken: 2s\n", 3, "this `{` isn't closed", "`}`"),
         (
