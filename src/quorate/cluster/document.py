@@ -279,7 +279,8 @@ class _Reader:
         while not isinstance(event := next(self.events), SequenceEndEvent):
             if isinstance(event, ScalarEvent) and not event.style and not {"settings", "waivers"} & {*path}:
                 first, lines = event.start_mark.line, self.document.lines
-                if first < event.end_mark.line and all(re.match(" *- ", line) for line in lines[first : first + 2]):
+                is_item = lines[first][: event.start_mark.column].rstrip().endswith("-")
+                if is_item and first < event.end_mark.line and re.match(" *- ", lines[first + 1]):
                     raise _fatal(self.document, *misindented(lines, first + 1, first))  # YAML reads one item, `a - b`
             items.append(self._value(event, (*path, len(items))))
         return items

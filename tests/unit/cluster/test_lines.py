@@ -105,6 +105,7 @@ def test_a_wrong_word_has_an_error_on_its_line():
     [
         SMALL + "    on:\n    - a\n    - a # here\n",
         SMALL + "    on:\n    - a\n     - b # here\n",
+        SMALL + "    on:\n    - [a # here\n    - b\n",
         SMALL + "    on: # here\n    - a\n    - b\n    - c\n",
         SMALL + "  identity:\n    on:\n    - a\n    - b\n    - a # here\n",
         SMALL + "     port: 3307 # here\n    size: 2GiB\ntoken: 1s\n",
