@@ -15,6 +15,7 @@ stores             checks of the stores of images and volumes
 ceph               the section `ceph`: its keys, defaults and checks
 service_settings   the site's own settings of services: their shape and values
 backup_places      where backups are stored: a folder, an SSH server or a bucket of S3
+interfaces         the port and the adapter that the name of an interface shows
 units              durations and sizes with their units, `30s` and `2GiB`
 defaults           fills in the defaults, and records the origin of every value
 facility_defaults  the same for the facility

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from quorate.cluster.characters import invisible
 from quorate.cluster.facility import Kind
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.interfaces import port
 from quorate.cluster.model import Cluster
 from quorate.cluster.schema import WrittenCluster, WrittenHost
 from quorate.cluster.schema_facility import SECTIONS, WrittenFacility, WrittenNeed, WrittenRack
@@ -202,7 +203,7 @@ def _place(name: str, cluster: Cluster) -> Path:
 
 def _adapters(cluster: Cluster) -> Iterator[Problem]:
     for node in cluster.all_hosts.values():
-        nics = {nic for link in node.links.values() for nic in link.nics}
+        nics = {name for link in node.links.values() for nic in link.nics for name in (nic, port(nic))}
         for card, on_card in node.cards.items():
             for index, nic in enumerate(on_card):
                 if nic not in nics:

@@ -62,8 +62,8 @@ class Link(Model):
 
     @property
     def nic(self) -> str | None:
-        """The interface's name. None for a bond, or if not written."""
-        return self.nics[0] if len(self.nics) == 1 else None
+        """The interface's name. None for a bond or an alias, or if not written."""
+        return self.nics[0] if len(self.nics) == 1 and ":" not in self.nics[0] else None
 
 
 class Bmc(Model):

@@ -71,7 +71,7 @@ def _own_interfaces(network: ProviderNetwork, cluster: Cluster) -> Iterator[Prob
     for host in (cluster.all_hosts[name] for name in network.on if name in cluster.all_hosts):
         nic = network.interface(host.name)
         for link in host.links.values():
-            if nic in link.nics:
+            if nic in (each.partition(":")[0] for each in link.nics):
                 section = "nodes" if host.name in cluster.nodes else "compute-nodes"
                 yield Problem(
                     "nic-in-use",

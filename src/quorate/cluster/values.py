@@ -220,7 +220,7 @@ def _region(value: object) -> str:
 
 def _interface_name(value: object) -> str:
     written = text(value, "eno1")
-    if not re.fullmatch(r"[\w.-]{1,15}", written, re.ASCII) or written in (".", ".."):  # IFNAMSIZ of if.h
+    if not re.fullmatch(r"(?!\.\.?$)[\w.-]+(:[\w.-]+)?", written, re.ASCII) or len(written) > 15:  # IFNAMSIZ of if.h
         what = f"{quoted(written)} is not the name of a network interface"
         raise wrong("bad-nic", what, "For example `eno1`, or `[eno1, eno2]` for a bond.")
     return written
@@ -239,7 +239,7 @@ def _interface(value: object) -> str:
         what = "this is a list, but must be one interface"
         raise wrong("bad-nic", what, "For a bond, write the bond's own interface, such as `bond0`.")
     name = _interface_name(value)
-    if name.startswith("-"):
+    if name.startswith("-") or ":" in name:  # an alias is only the label of an address
         raise wrong("bad-nic", f"{quoted(name)} is not the name of a network interface", "For example `eno2`.")
     return name
 

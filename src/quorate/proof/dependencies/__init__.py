@@ -3,7 +3,7 @@
 tree             the graph as data: parts, gates, and the effect of failed parts
 faulttree        builds the graph from a cluster file and its design
 hardware         the lower half of the graph: facility, nodes, links and BMCs
-adapters         the network interfaces that share an adapter
+adapters         the network interfaces that share a port or an adapter
 cutsets          minimal cut sets: the smallest sets of parts that take down a service
 topology         weaknesses and pairs, from the cut sets; `--what-if`
 topology_rules   the texts of its findings

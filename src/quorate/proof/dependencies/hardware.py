@@ -143,14 +143,13 @@ class Hardware:
         path: Path = (*self.cluster.place_of(node.name), "links", link.network)
         if not link.nics:
             return self.leaf(f"{node.name}:{link.network}", Kind.NIC, path, node=node.name)
-        shared = adapters.of(node)
+        shared = {Kind.NIC: adapters.ports(node), Kind.CARD: adapters.of(node)}
         nics = []
         for nic in link.nics:
-            leaf = self.leaf(f"{node.name}:{nic}", Kind.NIC, (*path, "nic"), node=node.name)
-            if card := shared.get(nic):
-                card_leaf = self.leaf(f"{node.name}:{card}", Kind.CARD, (*path, "nic"), node=node.name)
-                leaf = self.gate(f"nic {node.name}:{nic}", f"interface {nic} of {node.name} is down", [leaf, card_leaf])
-            nics.append(leaf)
+            parts = [(nic, Kind.NIC), *((names[nic], kind) for kind, names in shared.items() if nic in names)]
+            leaves = [self.leaf(f"{node.name}:{name}", kind, (*path, "nic"), node=node.name) for name, kind in parts]
+            words = f"interface {nic} of {node.name} is down"
+            nics.append(self.gate(f"nic {node.name}:{nic}", words, leaves) if len(leaves) > 1 else leaves[0])
         if len(nics) == 1:
             return nics[0]
         return self.gate(

@@ -11,6 +11,7 @@ from html import escape
 
 from quorate.cluster.facility import FacilityPart, Kind
 from quorate.cluster.model import Cluster
+from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.topology import Study
 
 WIDTH, ROW, GAP, PAD = 216, 26, 10, 14
@@ -191,6 +192,8 @@ def _chip(canvas: _Canvas, cluster: Cluster, node: str, chip: str, x: float, y: 
     own = [f"{node}:{chip}"]
     if link:
         own += [f"{node}:{nic}" for nic in link.nics]
+        for shared in (adapters.ports(cluster.nodes[node]), adapters.of(cluster.nodes[node])):
+            own += [f"{node}:{shared[nic]}" for nic in link.nics if nic in shared]
     marked = next((part for part in own if canvas.marks.get(part, ("", ""))[0] == "cut"), own[0])
     canvas.part(marked, x, y, (WIDTH - 2 * PAD) / 2 - 8, "part", chip)
     canvas.at[f"{node} {chip}"] = canvas.at[marked]
