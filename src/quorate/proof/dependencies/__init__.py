@@ -6,6 +6,7 @@ hardware         the lower half of the graph: facility, nodes, links and BMCs
 adapters         the network interfaces that share a port or an adapter
 cutsets          minimal cut sets: the smallest sets of parts that take down a service
 topology         weaknesses and pairs, from the cut sets; `--what-if`
+single_part      the reason and the fix of `single-part`, if the site has a second part
 topology_rules   the texts of its findings
 why              the path from a failed part to a service, in words
 downtime         expected downtime per year, from the failure rates of the parts

@@ -105,7 +105,7 @@ class Hardware:
             self.up(entry) if isinstance(entry, str) else self.need(f"{name}, {index}", entry)
             for index, entry in enumerate(need.of)
         ]
-        fails_at = len(children) - need.count + 1
+        fails_at = max(1, len(set(children)) - need.count + 1)  # a part that is listed twice is no second one
         return self.gate(f"need {name}", f"{name} is unavailable", children, fails_at)
 
     # Nodes

@@ -20,7 +20,7 @@ from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
 from quorate.cluster.model import Cluster
 from quorate.design.model import Design
 from quorate.errors import InputError
-from quorate.proof.dependencies import downtime
+from quorate.proof.dependencies import downtime, single_part
 from quorate.proof.dependencies.cutsets import CutSets, Gate, cut_sets
 from quorate.proof.dependencies.downtime import Downtime, Share, Takeover
 from quorate.proof.dependencies.faulttree import build
@@ -46,7 +46,7 @@ class Weakness:
     minutes: float
     """The downtime that it causes per year, over all services."""
     problem: Problem
-    """The weakness as a problem of the cluster file."""
+    """The weakness as a problem of the cluster file. Its `means` has the reason, and then the lines of `why`."""
     waiver: Waiver | None = None
     """The waiver that covers it, unless expired."""
 
@@ -79,7 +79,7 @@ def study(
     cuts = cut_sets(tree.gates, [*tree.services, *tree.members.values(), *tree.left.values(), *rings.values()], 2)
     known = downtime.work_out(tree, cuts, _takeovers(cluster, takeovers or {}))
     waivers = [waiver for waiver in cluster.waivers if today <= waiver.until]
-    found = [*_single(tree, cuts, waivers), *_rings(tree, cuts, waivers), *_promises(cluster, known, waivers)]
+    found = [*_single(cluster, tree, cuts, waivers), *_rings(tree, cuts, waivers), *_promises(cluster, known, waivers)]
     pairs = {
         name: [share for share in figures.shares if len(share.parts) == 2 and share.minutes > 0]
         for name, figures in known.items()
@@ -115,8 +115,8 @@ def findings(
             subject=RULES[weakness.code].subject,
             where=Spot(source, line(weakness.problem.path), next(iter((*weakness.parts, *weakness.services)))),
             what="\n    ".join([weakness.problem.what, *weakness.why]),
-            means=RULES[weakness.code].why,
-            todo=(tried or {}).get(weakness.problem.what) or RULES[weakness.code].fix,
+            means=weakness.problem.means.partition("\n")[0],
+            todo=(tried or {}).get(weakness.problem.what) or weakness.problem.todo,
         )
         for weakness in found.weaknesses
     ]
@@ -146,7 +146,7 @@ class _Cause:
     parts: dict[str, Why] = field(default_factory=dict)
 
 
-def _single(tree: Tree, cuts: CutSets, waivers: Sequence[Waiver]) -> list[Weakness]:
+def _single(cluster: Cluster, tree: Tree, cuts: CutSets, waivers: Sequence[Waiver]) -> list[Weakness]:
     """The parts that take down a service alone: one weakness per cause, the largest downtime first."""
     hit: dict[str, list[str]] = {}
     for name, top in tree.tops.items():
@@ -169,7 +169,7 @@ def _single(tree: Tree, cuts: CutSets, waivers: Sequence[Waiver]) -> list[Weakne
             key = (cause, tuple(services), nodes, waiver and waiver.because)
             of_cause = found.setdefault(key, _Cause(code, cause, tuple(services), waiver))
             of_cause.parts[part] = explain(tree, tree.tops[services[0]], [part], cause)
-    return sorted((_weakness(tree, cause) for cause in found.values()), key=lambda weakness: -weakness.minutes)
+    return sorted((_weakness(cluster, tree, cause) for cause in found.values()), key=lambda weakness: -weakness.minutes)
 
 
 def _rank(code: str | None) -> int:
@@ -178,7 +178,7 @@ def _rank(code: str | None) -> int:
     return order.index(code) if code in order else len(order)
 
 
-def _weakness(tree: Tree, cause: _Cause) -> Weakness:
+def _weakness(cluster: Cluster, tree: Tree, cause: _Cause) -> Weakness:
     # Show the part with the highest unavailability.
     parts = sorted(cause.parts, key=lambda name: -tree.parts[name].unavailability)
     lines = tuple(cause.parts[parts[0]].lines())
@@ -190,9 +190,10 @@ def _weakness(tree: Tree, cause: _Cause) -> Weakness:
     share = sum(downtime.down_fraction(tree, tree.tops[cause.services[0]], part) for part in parts)
     any_of = str(shown) if len(parts) == 1 else f"{shown} (or {_listed(parts[1:])})"
     what = f"{any_of} alone takes down {_listed(cause.services)}"
-    problem = Problem(
-        *(cause.code, place, what, "\n  ".join([RULES[cause.code].why, *lines]), RULES[cause.code].fix), at_key=True
-    )
+    means, todo = RULES[cause.code].why, RULES[cause.code].fix
+    if cause.code == "single-part":
+        means, todo = single_part.advice(cluster, tree, shown, cause.parts[shown.name])
+    problem = Problem(cause.code, place, what, "\n  ".join([means, *lines]), todo, at_key=True)
     cost = share * downtime.MINUTES_A_YEAR * len(cause.services)
     return Weakness(cause.code, Severity.ERROR, tuple(parts), cause.services, lines, cost, problem, cause.waiver)
 
