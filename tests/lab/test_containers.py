@@ -2,6 +2,7 @@
 
 import contextlib
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from quorate.lab import Lab
 from quorate.lab.container import HIERARCHIES
 from quorate.services import front
 from quorate.services.blocks import node_programs
+from quorate.services.database import mariadb
 
 from .conftest import EXAMPLES, Site, await_that, lab
 from .test_galera import assert_deleted_data_comes_back, evictions
@@ -165,6 +167,36 @@ def test_a_drill_finds_a_server_that_takes_an_erased_position_for_an_old_one(gal
         assert galera.json("drill", *WORST, status=1)["lost"] > 0
     finally:
         galera.quorate("apply")
+
+
+@pytest.mark.long
+def test_apply_starts_a_server_whose_settings_it_has_repaired(galera: Site) -> None:
+    make_ready(galera)
+    galera.on("ctl3", "sed", "--in-place", "1i [mariadbd]\\ninnodb-flush-method = damaged", mariadb.SETTINGS)
+    galera.on("ctl3", "systemctl", "stop", mariadb.UNIT)
+    await_that(lambda: "start_0 on ctl3" in galera.quorate("status", status=None).stdout, "the failed start", 60)
+    assert "couldn't start on ctl3; trying once more" in galera.quorate("apply").stderr
+    galera.await_ready()
+
+
+@pytest.mark.parametrize("ends", [("TERM", "TERM"), pytest.param(("TERM", "KILL"), marks=pytest.mark.long)], ids=str)
+def test_a_server_without_a_majority_does_not_block_the_others(galera: Site, ends: tuple[str, str]) -> None:
+    make_ready(galera)
+    galera.sql("ctl1", "CREATE OR REPLACE DATABASE apart; CREATE TABLE apart.t (id INT PRIMARY KEY) SELECT 1 AS id")
+    rules = "add table inet apart; add chain inet apart in { type filter hook input priority -9; };"
+    rules += "add rule inet apart in tcp dport 4567 drop; add rule inet apart in tcp sport 4567 drop"
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(lambda node: galera.on(node, "nft", rules), NODES))
+    try:
+        await_that(lambda: missing(galera).count("has lost the majority") == 3, "three partitions")
+        for node, end in zip(NODES[1:], ends, strict=True):
+            galera.on(node, "pkill", f"-{end}", "mariadbd")
+        await_that(lambda: "ctl2 waits for" in missing(galera), "a start that can't join")
+    finally:
+        for node in NODES:
+            galera.on(node, "nft", "delete table inet apart")
+    make_ready(galera)
+    assert [galera.sql(node, "SELECT id FROM apart.t") for node in NODES] == ["1"] * 3
 
 
 def test_the_lab_leaves_nothing_behind(galera: Site) -> None:

@@ -47,7 +47,10 @@ async def explain(design: Design, hosts: Hosts, view: View) -> HostError | None:
 
 @contextlib.asynccontextmanager
 async def watched(design: Design, hosts: Hosts, say: Say) -> AsyncIterator[None]:
-    """For a wait. Such a resource gets one more start. If that fails too, the wait ends with its HostError."""
+    """For a wait. Such a resource gets one more start. If that fails too, the wait ends with its HostError.
+
+    A single instance of a clone also gets one more start, since `apply` may have corrected the cause.
+    """
     try:
         async with asyncio.TaskGroup() as group:
             watch = group.create_task(_watch(design, hosts, say))
@@ -59,11 +62,17 @@ async def watched(design: Design, hosts: Hosts, say: Say) -> AsyncIterator[None]
 
 async def _watch(design: Design, hosts: Hosts, say: Say) -> None:
     repeated: set[str] = set()
+    retried: set[tuple[str, str]] = set()
     resource = ""
     while True:
         await asyncio.sleep(INTERVAL)
         view = states_of(await inspect_hosts(hosts, dict.fromkeys(design.hosts, pacemaker.STATUS)))
         failure = find(status) if (status := pacemaker.quorate_status(view)) else None
+        for id_, node in sorted(_missing_instances(design, status) - retried) if status else ():
+            say(f"{id_} couldn't start on {node}; trying once more")
+            with contextlib.suppress(HostError):
+                await (await hosts.host(node)).run("crm_resource", "--cleanup", "--resource", id_, "--node", node)
+                retried.add((id_, node))
         before, resource = resource, failure.operation.removesuffix(START) if failure else ""
         if status is None or not resource or resource != before:
             continue
@@ -74,6 +83,14 @@ async def _watch(design: Design, hosts: Hosts, say: Say) -> None:
             await (await hosts.host(status.host)).run("crm_resource", "--cleanup", "--resource", resource)
             repeated.add(resource)
         resource = ""
+
+
+def _missing_instances(design: Design, status: ClusterStatus) -> set[tuple[str, str]]:
+    """Clones that run, each with a node on which its start has failed."""
+    clones = {each.primitive.id for each in design.resources if isinstance(each, Clone)}
+    clones &= {each.id for each in status.instances if each.node and not each.failed}
+    failed = {(each.operation.removesuffix(START), each.node) for each in status.failures}
+    return {each for each in failed if each[0] in clones} - {(each.id, each.node) for each in status.instances}
 
 
 def _unit(design: Design, resource: str) -> str | None:

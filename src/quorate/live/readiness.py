@@ -182,6 +182,8 @@ def _servers(design: Design, state: State) -> Iterator[str]:
             yield f"MariaDB on {host} waits: {server.waits}. Choose one: {CHOICES}"
         elif server.waits:
             yield f"MariaDB on {host} waits: {server.waits}."
+        elif server.state == "Initialized":
+            yield f"MariaDB on {host} has lost the majority of the servers, and waits for the others."
         else:
             yield f"MariaDB on {host} is getting its data from another node{server.state and f' ({server.state})'}."
 

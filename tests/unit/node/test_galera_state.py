@@ -61,3 +61,26 @@ def test_a_slow_server_stays_healthy_and_a_hung_one_does_not(
         finally:
             os.kill(process, signal.SIGCONT)
         await_that(lambda: watch.state()["healthy"])
+
+
+@pytest.mark.parametrize(
+    ("third", "is_stranded"),
+    [
+        ({"waits": "ctl1 has no majority"}, True),
+        ({"state": "Initialized"}, True),
+        ({"state": "", "rejoins": True}, True),
+        ({"state": "Synced", "primary": True}, False),
+        ({"state": ""}, False),
+        ({}, False),
+    ],
+)
+def test_a_server_is_stranded_only_if_all_others_wait(third: dict, is_stranded: bool) -> None:
+    assert galera_state.is_stranded([{"waits": "ctl1 has no majority"}, third]) is is_stranded
+    assert not galera_state.is_stranded([{"state": "Initialized"}, {"rejoins": True}])
+
+
+def test_a_server_that_has_started_without_galera_is_not_healthy() -> None:
+    """MariaDB skips a file of settings with a damaged line."""
+    watch = galera_state.Watch("", "")
+    watch.found = {"wsrep_cluster_status": "Disconnected", "wsrep_cluster_size": "0", "wsrep_ready": "OFF"}
+    assert not watch.state()["healthy"]

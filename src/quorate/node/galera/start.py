@@ -24,7 +24,7 @@ The nodes ask each other through `galera.state`. A node notes that it begins, an
 nodes never begin at the same time.
 
 If a server still runs, but has lost the majority, the killed ones join it again. Galera has saved its last members
-(`VIEW`), and continues as soon as all of them are connected.
+(`VIEW`), and continues as soon as all of them are connected. If that is impossible, `galera.state` ends that server.
 
 This process becomes MariaDB. Until then systemd shows what it waits for.
 """
@@ -303,9 +303,11 @@ def first_note(data: str) -> "dict[str, Any]":
 def main(data: str, path: str, accounts: str, own: str, *nodes: str) -> "NoReturn":
     """Decides, and becomes MariaDB."""
     note = first_note(data)
-    decision = wait(own, dict(each.split("=", 1) for each in nodes), data, path, note)
+    endpoints = dict(each.split("=", 1) for each in nodes)
+    decision = wait(own, endpoints, data, path, note)
     arguments = list(options(decision, data, accounts, note))
-    write(path, note if decision == BEGIN else {"process": os.getpid()})
+    note = note if decision == BEGIN else {"process": os.getpid(), "rejoins": decision == REJOIN}
+    write(path, note | {"peers": [endpoint for name, endpoint in endpoints.items() if name != own]})
     tell_systemd("Starting")
     os.execv(SERVER, [SERVER, *arguments])
 

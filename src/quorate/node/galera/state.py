@@ -16,6 +16,9 @@ a server that hangs delays no answer. A killed server closes the connection, whi
 A server may leave its cluster and continue to run, for example after an incomplete transfer. Galera connects it again
 only when it restarts. So this program ends it, and Pacemaker starts it.
 
+It also ends a server that waits for its majority in vain. A member that has stopped gracefully meanwhile can't join
+it again, and waits for its position instead. A server without a majority commits nothing, so its end loses no write.
+
 While no server runs, the body has what `galera.start` has noted: how recent the node's data is.
 """
 
@@ -29,10 +32,13 @@ import threading
 import time
 
 from quorate.node.galera.sql_socket import Connection
+from quorate.node.galera.start import ask
 
 TYPE_CHECKING = False  # as in `typing`, without its import
 if TYPE_CHECKING:
     from typing import Any
+
+    from quorate.node.galera.start import State
 
 
 INTERVAL = 0.2
@@ -45,6 +51,8 @@ IP_FREEBIND = 15
 """From <linux/in.h>: the address may come later than this program."""
 LEFT_AFTER = 10
 """Seconds without a connection to the cluster after which a server needs a restart."""
+STRANDED_AFTER = 10
+"""Seconds for which `is_stranded` must hold. Killed members need less to restore the majority."""
 LEAVING = "/run/quorate-galera-leaving"
 """The resource agent creates this file while it stops the server."""
 DONOR, SYNCED = "2", "4"
@@ -99,7 +107,7 @@ class Watch(threading.Thread):
         }
         if not found:
             return state | noted(self.note)
-        history = {"history": found["wsrep_local_state_uuid"], "continues": self.continues}
+        history = {"history": found.get("wsrep_local_state_uuid", ""), "continues": self.continues}
         return state | history | {"members": int(found["wsrep_cluster_size"])}
 
 
@@ -114,11 +122,37 @@ def noted(path: str) -> "dict[str, Any]":
     return note
 
 
-def end(note: str) -> None:
-    """Ends a server that has left its cluster."""
+def lacks_majority(state: "State") -> bool:
+    """Whether a server waits for the other members of its last majority, running or during its start."""
+    return state.get("state") == "Initialized" or bool(state.get("rejoins"))
+
+
+def is_stranded(others: "list[State]") -> bool:
+    """For such a server: whether all others wait too, and one of them can't join it."""
+    return any(each.get("waits") for each in others) and all(
+        each.get("waits") or lacks_majority(each) for each in others
+    )
+
+
+def end_when_stranded(watch: Watch) -> None:
+    """Watches for ever. After the end, all nodes compare their positions."""
+    since = time.monotonic()
+    while True:
+        own = watch.state()
+        if not lacks_majority(own) or not is_stranded([*map(ask, noted(watch.note).get("peers", ()))]):
+            since = time.monotonic()
+        elif time.monotonic() - since > STRANDED_AFTER:
+            with contextlib.suppress(ProcessLookupError):  # during its start, MariaDB may not react to SIGTERM
+                end(watch.note, "can't regain its majority", signal.SIGTERM if own["state"] else signal.SIGKILL)
+            since = time.monotonic()
+        time.sleep(1)
+
+
+def end(note: str, why: str = "has left its Galera cluster", how: int = signal.SIGTERM) -> None:
+    """Ends a server that needs a restart."""
     if process := noted(note).get("process"):
-        sys.stderr.write("MariaDB has left its Galera cluster: ending it, so that Pacemaker starts it again\n")
-        os.kill(process, signal.SIGTERM)
+        sys.stderr.write(f"MariaDB {why}: ending it, so that Pacemaker starts it again\n")
+        os.kill(process, how)
 
 
 def answer(state: "dict[str, Any]") -> bytes:
@@ -133,6 +167,7 @@ def main(address: str, port: str, path: str, note: str) -> None:
     """Answers for ever. The module `http.server` would need several times the processor time."""
     watch = Watch(path, note)
     watch.start()
+    threading.Thread(target=end_when_stranded, args=(watch,), daemon=True).start()
     with socket.socket() as server:
         server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         server.setsockopt(socket.IPPROTO_IP, IP_FREEBIND, 1)
