@@ -62,6 +62,10 @@ def test_a_transfer_needs_a_node_that_is_not_out(drill: Drill, galera: Drill) ->
     assert not any(obstacle(named(step.fault), drill.design) for step in drawn(drill))
 
 
+def test_no_backup_is_drawn_for_nodes_without_its_programs(drill: Drill) -> None:  # noqa: F811
+    assert {named(step.fault).during for step in drawn(drill)} == {*overlap.WORK} - {"backup", "restore"}
+
+
 def test_a_series_has_all_work_and_valid_targets(galera: Drill) -> None:
     steps = drawn(galera)
     assert steps == drawn(galera) != drawn(galera, seed=2)

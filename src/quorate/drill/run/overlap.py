@@ -33,6 +33,9 @@ def obstacle(fault: Fault, design: Design) -> str:
         return "the cluster has no database"
     if fault.during == STATE_TRANSFER and fault.one_out and len(design.services[mariadb.NAME].hosts) < 3:
         return "with one of two nodes out, no node is left to receive the data"
+    packages = design.hosts[design.services[mariadb.NAME].hosts[0]].packages
+    if fault.during in ("backup", "restore") and not {*mariadb.BACKUP_PACKAGES} <= {*packages}:
+        return "the database has no `backup` in the cluster file"
     return ""
 
 

@@ -19,6 +19,8 @@ from quorate.steps.step import Phase
 
 ROWS = 50_000
 """Enough that the copy of the table outlasts the injection of a fault."""
+APPEND = ("dd", "oflag=append", "conv=notrunc,fsync")
+"""Without the flush, the drill's own change could damage the file in a power cut."""
 OUTPUT = "interrupted.log"
 VERSIONS = f"SELECT version, COUNT(*) FROM {TABLE} GROUP BY version"  # noqa: S608
 
@@ -122,7 +124,7 @@ class Apply(_Interrupted):
         drill, service = self.drill, self.service
         file = mariadb.SETTINGS if service.servers else f"/etc/drbd.d/{service.volume}.res"
         for node in service.hosts:
-            await (await drill.hosts.host(node)).run("tee", "--append", "--", file, input="# changed by a drill\n")
+            await (await drill.hosts.host(node)).run(*APPEND, f"of={file}", input="# changed by a drill\n")
 
         async def is_changing() -> bool:
             if f"\n{Phase.FILES.value} " not in self.command.output:
