@@ -8,7 +8,8 @@ from quorate.steps.data.databases import CLIENT
 
 SECONDS = 6.0
 """Processor time of the change on one server. MariaDB allows no function that sleeps in a column."""
-SAMPLE = 20
+SAMPLE, SAMPLES = 10, 8
+"""Rows of one measurement, and their number. After a single slow one, the change would end before the fault."""
 COLUMN = "CRC32(SHA2(REPEAT(LPAD(n, 8, '0'), 250000), 512))"
 MEASURE = f"""
 SET @began = SYSDATE(6);
@@ -26,7 +27,8 @@ class SchemaChange(Work):
 
     async def begin(self) -> None:
         """See `Work`."""
-        self.rows = math.ceil(SECONDS * SAMPLE / float(await self.sql(MEASURE, self.active)))
+        fastest = min(map(float, (await self.sql(MEASURE * SAMPLES, self.active)).split()))
+        self.rows = math.ceil(SECONDS * SAMPLE / fastest)
         await self.fill(self.rows)
         host = await self.drill.hosts.host(self.active)
         await host.run("systemd-run", "--quiet", "--collect", "--", *CLIENT, "--execute", CHANGE)
