@@ -1,6 +1,6 @@
 """Compares `quorate check` with Pacemaker's scheduler on many CIBs, such as the scheduler's own test cases.
 
-    python bench/cases.py pacemaker/cts/scheduler/xml results.jsonl
+    python -m bench.cases pacemaker/cts/scheduler/xml results.jsonl
 
 Each CIB has a process of its own and adds one line of JSON per comparison to the results. A later run continues with
 the CIBs that have no line yet. At the end it prints a summary.
@@ -24,6 +24,7 @@ from collections.abc import Callable, Iterator
 from datetime import date
 from pathlib import Path
 
+from bench.verdicts import contradictions
 from lxml import etree
 
 from quorate.errors import QuorateError
@@ -37,6 +38,8 @@ LIMIT = 60
 """CPU seconds for Quorate and all processes that it starts, for one CIB."""
 ROUNDS = 20
 """The maximum number of transitions until a cluster is stable. Some test cases never are."""
+ENGINES = ("-docker", "-podman", "-rkt")
+"""Endings of Quorate's names for all containers of a bundle, which crm_simulate lacks."""
 
 Element = etree._Element
 Places = dict[str, list[str]]
@@ -92,7 +95,11 @@ def places(answer: Element, without: str = "") -> Places:
 def predicted(running: Running, without: str = "") -> Places:
     """The same for a prediction."""
     left = running.without([without])
-    found = {id_: [*nodes, *(f"{name}*" for name in left.promoted.get(id_, ()))] for id_, nodes in left.on.items()}
+    found = {
+        id_: [*nodes, *(f"{name}*" for name in left.promoted.get(id_, ()))]
+        for id_, nodes in left.on.items()
+        if not id_.endswith(ENGINES)
+    }
     return {id_: sorted(names) for id_, names in found.items() if names}
 
 
@@ -127,6 +134,18 @@ def ends(evidence: Evidence, folder: Path, in_time: Callable[[], None]) -> Found
     return {"compared": len(compared), "differ": differ, "unpredicted": unpredicted}
 
 
+def verdicts(evidence: Evidence, *_: object) -> Found:
+    """Compares the verdict of each single failure with its actions."""
+    assert evidence.pacemaker
+    with Scheduler(evidence, services.of_cluster(evidence.pacemaker)) as scheduler:
+        found = scheduler.predict_all(scheduler.single_failures())
+        return {
+            "compared": len(found),
+            "differ": [text for each in found for text in contradictions(scheduler, each)],
+            "unpredicted": {each.name: str(error) for each, error in scheduler.unpredicted},
+        }
+
+
 def check(evidence: Evidence, *_: object) -> Found:
     """Runs the complete check."""
     assert evidence.pacemaker
@@ -136,7 +155,11 @@ def check(evidence: Evidence, *_: object) -> Found:
     )
 
 
-KINDS: dict[str, Callable[[Evidence, Path, Callable[[], None]], Found]] = {"ends": ends, "check": check}
+KINDS: dict[str, Callable[[Evidence, Path, Callable[[], None]], Found]] = {
+    "ends": ends,
+    "verdicts": verdicts,
+    "check": check,
+}
 
 
 def used() -> float:

@@ -157,6 +157,7 @@ def check(
     if diff:
         old, new = (_subject_of(path).examined() for path in diff)
         difference = check_output.difference(old, new)
+        _warn_of_input(old.evidence, new.evidence)
         _warn_if_incomplete(new)
         print(difference.as_json() if output is Form.JSON else difference)
         raise typer.Exit(_status(replace(new, findings=difference.added), strict))
@@ -165,6 +166,8 @@ def check(
         print(warning, file=sys.stderr)
     if picture is not None:
         _draw(subject, picture)
+    if why or what is not None or output is Form.SARIF:
+        _warn_of_input(subject.evidence)
     if why:
         print(check_why.why(subject.evidence, why, on, output))
         return
@@ -184,7 +187,14 @@ def check(
             check_output.show(examined)
             if subject.topology:
                 check_topology.show(subject.topology.study, subject.topology.fixes)
+            print(f"\n{check_output.verdict(examined)}")
     raise typer.Exit(_status(examined, strict))
+
+
+def _warn_of_input(*inputs: Evidence) -> None:
+    """For output without notes: names what wasn't understood."""
+    for note in (note for each in inputs for note in each.notes):
+        print(f"Note: {note}.", file=sys.stderr)
 
 
 def _warn_if_incomplete(examined: Examined) -> None:

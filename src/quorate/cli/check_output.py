@@ -39,10 +39,17 @@ def show(examined: Examined) -> None:
     _unmanaged(console, examined)
     _times(console, examined)
     _margins(console, examined)
+
+
+def verdict(examined: Examined) -> str:
+    """The last lines of the output: the counts, and the worst finding."""
     warnings = len(examined.findings) - examined.errors
-    console.print(
-        f"\n{_count(examined.errors, 'error')}, {_count(warnings, 'warning')}, {len(examined.waived)} waived."
-    )
+    lines = [f"{_count(examined.errors, 'error')}, {_count(warnings, 'warning')}, {len(examined.waived)} waived."]
+    if examined.incomplete:
+        lines.append("Incomplete: no failures were predicted.")
+    if worst := examined.worst:
+        lines.append(f"Worst: {worst.severity} {worst.code}: {worst.what.splitlines()[0]}")
+    return "\n".join(lines)
 
 
 def _findings(console: Console, findings: Iterable[Finding]) -> None:
@@ -58,7 +65,8 @@ def _findings(console: Console, findings: Iterable[Finding]) -> None:
             console.print(f"  {escape(each.what)}\n    [dim]{escape(str(each.where))}[/dim]")
         if len(found) > _MOST_PLACES:
             console.print(f"  ... and {len(found) - _MOST_PLACES} more")
-        console.print(f"  Why: {escape(first.means)}")
+        for means in dict.fromkeys(each.means for each in found):
+            console.print(f"  Why: {escape(means)}")
         for todo in dict.fromkeys(each.todo for each in found):
             console.print(f"  Fix: {escape(todo)}")
         console.print(f"  [dim]quorate explain {escape(code)}[/dim]\n")
@@ -114,7 +122,7 @@ def steps(prediction: Prediction) -> str:
     if prediction.ignored:
         return "nothing: Pacemaker leaves it failed"
     if prediction.stuck:
-        return f"waits: no device can fence {', '.join(prediction.stuck)}"
+        return f"{'unsafe' if prediction.unsafe else 'waits'}: no device can fence {', '.join(prediction.stuck)}"
     text = "; ".join(_together(each for each in prediction.actions if each.what not in _QUIET))
     return ("" if prediction.quorate else "no quorum: ") + (text or "nothing")
 
@@ -177,7 +185,7 @@ def consequence(prediction: Prediction, evidence: Evidence, change: str = "", no
         left = [name for name in evidence.nodes if name not in prediction.failure.nodes]
         what = "Services continue (no-quorum-policy=ignore)" if _goes_on(evidence) else "All services stop, by design"
         lines.append(f"  Left without quorum: {', '.join(left)}. {what}." if left else "  No node is left.")
-    lines += [f"  No device can fence {name}: Pacemaker waits for it." for name in prediction.stuck]
+    lines += [f"  No device can fence {name}: {prediction.without_fencing}." for name in prediction.stuck]
     lines += [f"  No monitor detects the failure of {name}." for name in prediction.unnoticed]
     lines += [f"  Pacemaker leaves {name} failed." for name in prediction.ignored]
     lines += [f"  {sentence}" for sentence in notes]

@@ -18,9 +18,19 @@ from dataclasses import dataclass
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import Primitive, seconds, value
 from quorate.proof.lint.addresses import floating
-from quorate.proof.lint.fencing import devices, fencing_enabled, uses_shared_disk
+from quorate.proof.lint.fence_devices import (
+    KDUMP,
+    WATCHDOG,
+    agent_name,
+    cuts_off,
+    devices,
+    fencing_enabled,
+    time_limit,
+    uses_shared_disk,
+)
+from quorate.proof.lint.fencer import Fencer, Fencing
 from quorate.proof.lint.resources import PROMOTED, monitors
-from quorate.proof.lint.timeouts import MSGWAIT, watchdog_wait
+from quorate.proof.lint.sbd_settings import MSGWAIT, watchdog_wait
 from quorate.proof.services import Service
 from quorate.services.blocks.links import DAMPENING, INTERVAL, PREFIX, SILENCE
 
@@ -29,6 +39,8 @@ SWITCHES = "measured: median of planned switch-overs in the lab, docs/measured.m
 ASSUMED = "assumed, not measured"
 FENCING = 4.4
 """Seconds from the new membership until a node is confirmed off by IPMI."""
+KDUMP_WAITS = 60.0
+"""Default of its parameter `timeout`, fence_kdump(8)."""
 MSGWAIT_SOURCE = "SBD's default, the disk's header wasn't read"
 _PROMOTE = {"ocf:quorate:drbd": 1.3, "ocf:linbit:drbd": 2.9}
 _DEMOTE = {"ocf:quorate:drbd": 0.1, "ocf:linbit:drbd": 1.2}
@@ -107,13 +119,25 @@ class Budget:
         return f"The longest step that a setting controls is the {part.name}: {part.seconds:.1f} s ({part.source})."
 
 
-def budgets(evidence: Evidence, service: Service, objective: float | None) -> tuple[Budget, ...]:
-    """The outage after the loss of the active node, of the process alone, and of the node's link to clients."""
+def budgets(
+    evidence: Evidence,
+    service: Service,
+    objective: float | None,
+    fencing: tuple[Stage, ...] | None = None,
+    remote: str = "",
+) -> tuple[Budget, ...]:
+    """The outage after the loss of the active node, of the process alone, and of the node's link to clients.
+
+    `fencing` is the result of `fencing_stages`, which is the same for all services. `remote` is the active node, if
+    that is a remote one.
+    """
     pacemaker = evidence.pacemaker
     if pacemaker is None:
         return ()
+    fencing = fencing_stages(evidence) if fencing is None else fencing
     starting = tuple(_starting(pacemaker, service))
-    takeover = (*_detection(evidence), *_fencing(pacemaker, evidence), *starting) if starting else ()
+    detection = _lost_connection(pacemaker, remote) if remote else _detection(evidence)
+    takeover = (*detection, *fencing, *starting) if starting else ()
     node = (*takeover, *_balancer(evidence, service, sum(part.seconds for part in takeover)))
     found = [Budget(service.name, "node", node, objective)] if node else []
     balanced = not _is_active_on_one_node(pacemaker, service) and tuple(_balancer(evidence, service, 0.0))
@@ -123,7 +147,7 @@ def budgets(evidence: Evidence, service: Service, objective: float | None) -> tu
         move = (*_stopping(pacemaker, service), *starting)
         found.append(Budget(service.name, "link", (*link, *move), objective, move, _moves_after(pacemaker, service)))
     if starting and (disk := tuple(_disk(pacemaker, service))):
-        found.append(Budget(service.name, "disk", (*disk, *_fencing(pacemaker, evidence), *starting), objective))
+        found.append(Budget(service.name, "disk", (*disk, *fencing, *starting), objective))
     return tuple(found)
 
 
@@ -182,20 +206,41 @@ def _detection(evidence: Evidence) -> Iterator[Stage]:
     yield Stage("consensus time-out", conf.consensus, f"corosync.conf, {consensus}", conf.consensus)
 
 
-def _fencing(pacemaker: Pacemaker, evidence: Evidence) -> Iterator[Stage]:
-    if not fencing_enabled(pacemaker):
-        return
-    general = seconds(pacemaker.property("stonith-timeout")) or 60.0
-    limits = [
-        seconds(value(device.parameters, "pcmk_reboot_timeout", "pcmk_off_timeout")) or general
-        for device in devices(pacemaker)
-    ]
-    if watchdog := watchdog_wait(pacemaker, evidence):
-        yield Stage("watchdog time-out", watchdog, "delay, stonith-watchdog-timeout", watchdog)
-    elif any(uses_shared_disk(device) for device in devices(pacemaker)):
-        yield Stage("SBD message time-out (msgwait)", MSGWAIT, MSGWAIT_SOURCE, max(limits, default=general))
-    else:
-        yield Stage("fencing", FENCING, DRILLS, max(limits, default=general))
+def _lost_connection(pacemaker: Pacemaker, remote: str) -> Iterator[Stage]:
+    """A remote node has no Corosync. Only the monitor of its connection detects its loss."""
+    for monitor in sorted(monitors(pacemaker.primitives[remote]), key=lambda each: each.interval)[:1]:
+        for name, length in (("interval", monitor.interval), ("time-out", pacemaker.timeout(monitor))):
+            yield Stage(f"monitor {name} of {remote}", length, f"monitor, {name}", length)
+
+
+def fencing_stages(evidence: Evidence) -> tuple[Stage, ...]:
+    """The steps for the node whose fencing takes longest."""
+    pacemaker = evidence.pacemaker
+    if pacemaker is None or not fencing_enabled(pacemaker):
+        return ()
+    fencer = Fencer(pacemaker, evidence)
+    ways = (tuple(_levels(pacemaker, evidence, each)) for each in map(fencer.of, fencer.machines) if each.works)
+    return (*max(ways, key=lambda stages: sum(each.seconds for each in stages), default=()), *_delayed(pacemaker))
+
+
+def _levels(pacemaker: Pacemaker, evidence: Evidence, fencing: Fencing) -> Iterator[Stage]:
+    for device in fencing.failed:
+        waits = limit = time_limit(pacemaker, device)
+        if agent_name(device) == KDUMP:
+            waits = min(limit, seconds(value(device.parameters, "timeout")) or KDUMP_WAITS)
+        yield Stage(f"failed attempt with {device.id}", waits, "delay, the time-out of this fence device", limit)
+    for device in fencing.by:
+        limit = time_limit(pacemaker, device)
+        if agent_name(device) == WATCHDOG:
+            waits = watchdog_wait(pacemaker, evidence)
+            yield Stage("watchdog time-out", waits, "delay, stonith-watchdog-timeout", waits)
+        elif uses_shared_disk(device):
+            yield Stage("SBD message time-out (msgwait)", MSGWAIT, MSGWAIT_SOURCE, limit)
+        elif cuts_off(pacemaker, device):
+            yield Stage("fencing", FENCING, DRILLS, limit)
+
+
+def _delayed(pacemaker: Pacemaker) -> Iterator[Stage]:
     expected, longest = _delay(pacemaker)
     if longest:
         yield Stage("fencing delay", expected, "delay, of the fence devices or priority-fencing-delay", longest)
@@ -292,7 +337,7 @@ def _waited_for(pacemaker: Pacemaker, service: Service) -> list[str]:
 def _moves(pacemaker: Pacemaker, id_: str) -> bool:
     """Whether a resource must start or be promoted elsewhere after the loss of its node."""
     clone = pacemaker.clone_of(id_)
-    return clone is None or clone.promotable
+    return clone is None or clone.promotable or pacemaker.instances(id_) == 1
 
 
 def _limit(pacemaker: Pacemaker, id_: str, name: str) -> float:

@@ -9,18 +9,22 @@ from quorate.cluster.findings import Severity
 from quorate.errors import InputError
 from quorate.progress import Say
 from quorate.proof import prediction_findings
-from quorate.proof.budget import Budget, budgets, with_dependencies
+from quorate.proof.budget import Budget, budgets, fencing_stages, with_dependencies
 from quorate.proof.evidence import Evidence
 from quorate.proof.lint import external
 from quorate.proof.lint.run import Finding, lint
 from quorate.proof.prediction_findings import Predicted
-from quorate.proof.scheduler import Effect, Failure, Prediction, Scheduler, Unpredictable
+from quorate.proof.scheduler import Effect, Failure, Prediction, Scheduler, Unpredictable, tickets
 from quorate.proof.scheduler.returning import Return, returns
 from quorate.proof.services import Service
 from quorate.proof.unmanaged import Unmanaged
 
 MOST_FAILURES = 2000
 """The maximum number of predicted failures. A note reports the rest."""
+LOSE_DATA = frozenset(
+    {"fencing-off", "fence-same-address", "startup-fencing-off", "several-primaries", "drbd-discards"}
+)
+LOSE_DATA |= {"sbd-resets-nothing", "watchdog-timeout-short", "watchdog-before-quorum", "database-not-durable"}
 VERIFY = "`crm_verify --xml-file FILE -V` lists everything that Pacemaker rejects."
 
 
@@ -47,6 +51,15 @@ class Examined:
     def errors(self) -> int:
         """The number of errors among the findings."""
         return sum(each.severity is Severity.ERROR for each in self.findings)
+
+    @property
+    def worst(self) -> Finding | None:
+        """The finding to fix first: an error before a warning, and a loss of data before an outage."""
+        return min(
+            self.findings,
+            key=lambda each: (each.severity is not Severity.ERROR, each.code not in LOSE_DATA),
+            default=None,
+        )
 
 
 def examine(
@@ -78,7 +91,19 @@ def examine(
     except Unpredictable as error:
         predictions, never_run, returning = (), (), ()
         incomplete = f"no failures were predicted: {error}. {error.todo or VERIFY}"
-    own = [each for one in services for each in budgets(evidence, one, (objectives or {}).get(one.name))]
+    fencing = fencing_stages(evidence)
+    remotes = {
+        service: node
+        for each in predictions
+        for node in each.failure.nodes.difference(evidence.nodes)
+        for service, effect in each.effects.items()
+        if effect is Effect.INTERRUPTED
+    }
+    own = [
+        each
+        for one in services
+        for each in budgets(evidence, one, (objectives or {}).get(one.name), fencing, remotes.get(one.name, ""))
+    ]
     own = [each for each in own if each.failure == "process" or _recovers(each.service, predictions)]
     times = with_dependencies(own, services)
     seen = Predicted(evidence, never_run, predictions, times, services, returning)
@@ -102,15 +127,19 @@ def failure_of(evidence: Evidence, names: Iterable[str]) -> Failure:
     resources = evidence.pacemaker.primitives if evidence.pacemaker else {}
     tops = evidence.pacemaker.holders if evidence.pacemaker else {}
     beyond = external.parts(evidence)
+    machines = (*evidence.nodes, *(evidence.pacemaker.remotes if evidence.pacemaker else ()))
+    guests = evidence.pacemaker.guests() if evidence.pacemaker else {}
     nodes: set[str] = set()
     failing: set[str] = set()
     for name in names:
-        if name in evidence.nodes:
+        if name in machines:
             nodes.add(name)
+        elif name in guests:
+            failing.add(guests[name])
         elif evidence.pacemaker and (name in resources or name in tops):
             failing |= set(evidence.pacemaker.members_of(name))
         elif name not in beyond:
-            known = ", ".join([*evidence.nodes, *resources, *beyond])
+            known = ", ".join([*evidence.nodes, *guests, *resources, *beyond])
             raise InputError(f"`{name[:60]}` is neither a node nor a resource", todo=f"Known names: {known}.")
     lost = frozenset(name for name in names if name in beyond)
     return Failure(" and ".join(names), frozenset(nodes), frozenset(failing), outside=lost)
@@ -134,7 +163,17 @@ def _predicted(
             notes.append(f"the predictions assume a healthy cluster, as the recorded state can't be used: {why}")
         returning = returns(scheduler, predictions)
         notes += [f"no prediction for the return of {each.node}: {each.unknown}" for each in returning if each.unknown]
-        return tuple(predictions), scheduler.never_run(), returning
+        return tuple(predictions), _never_run(scheduler, notes), returning
+
+
+def _never_run(scheduler: Scheduler, notes: list[str]) -> tuple[str, ...]:
+    """The services that should run, but don't. Adds a note for each ticket that this site lacks."""
+    excused: set[str] = set()
+    for ticket, ids in tickets.waiting(scheduler.pacemaker, scheduler.cib()).items():
+        excused |= ids
+        if names := ", ".join(each.name for each in scheduler.services if ids.intersection(each.primitives)):
+            notes.append(f"this site doesn't hold the ticket {ticket}, so it is on standby for {names}")
+    return scheduler.never_run(excused)
 
 
 def _recovers(service: str, predictions: Iterable[Prediction]) -> bool:

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 
 from quorate.proof.budget import Budget
 from quorate.proof.evidence import Evidence, Spot
+from quorate.proof.evidence.pacemaker import Colocation
 from quorate.proof.lint.history import blocking
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Rule, Severity, described, fix_for
 from quorate.proof.lint.run import Finding
@@ -100,7 +101,7 @@ def _why(predicted: Predicted, each: Prediction, service: str) -> tuple[str, str
     if each.ignored:
         return _left_alone(predicted, each.ignored)
     if each.stuck:
-        return f"no device can fence {_listed(each.stuck)}, and Pacemaker waits for it", ""
+        return f"no device can fence {_listed(each.stuck)}, and {each.without_fencing}", ""
     if not each.quorate:
         return "the remaining nodes have no quorum", ""
     if blocked := _recorded(predicted, each, service):
@@ -113,7 +114,12 @@ def _why(predicted: Predicted, each: Prediction, service: str) -> tuple[str, str
 def _left_alone(predicted: Predicted, ids: Iterable[str]) -> tuple[str, str]:
     """Why Pacemaker leaves resources failed, and how to change that."""
     known = predicted.evidence.pacemaker.primitives if predicted.evidence.pacemaker else {}
-    options = {each.on_fail for id_ in ids for each in known[id_].operations if each.on_fail in ("ignore", "block")}
+    options = {
+        each.on_fail
+        for id_ in known.keys() & ids
+        for each in known[id_].operations
+        if each.on_fail in ("ignore", "block")
+    }
     if options:
         return f"its monitor has `on-fail={min(options)}`, so Pacemaker leaves it failed", "Delete `on-fail`."
     todo = "End the maintenance mode of the resource, node or cluster, and configure a fence device if there is none."
@@ -150,11 +156,29 @@ def returning_nodes_interrupt_nothing(predicted: Predicted) -> Found:
                 by_service.setdefault(service, []).append(each.node)
     for service, nodes in moves.items():
         what = f"if {' or '.join(nodes)} returns after a failure, {service} stops on a healthy node and moves"
-        todo = "Set `resource-stickiness` above the scores of constraints that prefer a node."
+        todo = "Set `resource-stickiness` of this service above the scores of constraints that prefer a node."
         yield Hit(_where(predicted, service), what, todo)
     for service, nodes in restarts.items():
         what = f"if {' or '.join(nodes)} returns after a failure, {service} stops on all healthy nodes"
         yield Hit(_where(predicted, service), what)
+
+
+@_rule("stay-together", WARNING)
+def resources_part_again(predicted: Predicted) -> Found:
+    """Resources that a colocation keeps apart separate again when a failed node returns.
+
+    Their stickiness outweighs the colocation, so they stay on one node. The next failure then takes both.
+
+    Fix: Lower `resource-stickiness` of the dependent resource. In a group, the values of all members add up.
+    """
+    nodes: dict[Colocation, list[str]] = {}
+    for each in predicted.returns:
+        for colocation in each.together:
+            nodes.setdefault(colocation, []).append(each.node)
+    for one, names in nodes.items():
+        what = f"if {' or '.join(names)} fails and returns, {one.resource} and {one.other} stay on one node"
+        todo = f"Set `resource-stickiness=1` for {one.resource} and all resources in it."
+        yield Hit(one.spot, f"{what}, although {one.id} should keep them apart", todo)
 
 
 @_rule("failure-unnoticed", ERROR)

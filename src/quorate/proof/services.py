@@ -6,7 +6,7 @@ from quorate.design.model import Design, ServiceDesign
 from quorate.proof.dependencies.downtime import required_services
 from quorate.proof.evidence import Pacemaker
 from quorate.proof.evidence.kinds import ADDRESSES, FILESYSTEMS
-from quorate.proof.evidence.pacemaker import FOREVER, Colocation, score, value
+from quorate.proof.evidence.pacemaker import FOREVER, REMOTE, Colocation
 from quorate.proof.lint.addresses import floating
 from quorate.proof.lint.resources import PROMOTED
 
@@ -65,7 +65,7 @@ def of_cluster(pacemaker: Pacemaker) -> tuple[Service, ...]:
     tops = dict.fromkeys(
         pacemaker.top(id_)
         for id_, each in pacemaker.primitives.items()
-        if not each.is_fencing and each.agent not in WATCHES
+        if not each.is_fencing and each.agent not in (*WATCHES, REMOTE)
     )
     parent = {top: top for top in tops}
 
@@ -90,10 +90,7 @@ def of_cluster(pacemaker: Pacemaker) -> tuple[Service, ...]:
 
 def _has_instances(pacemaker: Pacemaker, colocation: Colocation) -> bool:
     """Whether a resource may run beside any of several instances of a clone."""
-    clone = pacemaker.holders.get(pacemaker.top(colocation.other))
-    if clone is None or clone.kind == "group" or colocation.other_role.lower() in PROMOTED:
-        return False
-    return score(value(clone.meta, "clone-max"), len(pacemaker.members)) > 1
+    return colocation.other_role.lower() not in PROMOTED and pacemaker.instances(colocation.other) > 1
 
 
 def _primitives(pacemaker: Pacemaker, ids: list[str]) -> tuple[str, ...]:

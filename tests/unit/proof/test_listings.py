@@ -378,3 +378,9 @@ def test_damaged_text_gives_no_traceback(layout: str) -> None:
     for _ in range(60):
         with contextlib.suppress(EvidenceError):
             lint(evidence_of(mutated(ALL[layout], chance)))
+
+
+def test_an_unknown_word_leaves_the_rest_of_an_operation() -> None:
+    evidence = evidence_of("node 1: a\nprimitive web Dummy op monitor interval=30s --group shop")
+    assert [each.interval for each in evidence.pacemaker.primitives["web"].operations] == [30]
+    assert len(evidence.notes) == 1

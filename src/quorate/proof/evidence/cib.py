@@ -15,6 +15,7 @@ from quorate.proof.evidence import listings
 from quorate.proof.evidence.documents import EvidenceError, Spot, Text
 from quorate.proof.evidence.pacemaker import (
     FOREVER,
+    REMOTE,
     Colocation,
     Element,
     Holder,
@@ -99,6 +100,7 @@ class _Reader:
         self.templates = {str(each.get("id")): each for each in self.root.iterfind("configuration/resources/template")}
         self.primitives: dict[str, Primitive] = {}
         self.holders: dict[str, Holder] = {}
+        self.containers: dict[str, Primitive] = {}
         self.references: list[tuple[str, Spot]] = []
 
     def read(self) -> Pacemaker:
@@ -141,6 +143,7 @@ class _Reader:
             templates=frozenset(self.templates),
             references=tuple(self.references),
             unknown=tuple(self.unknown),
+            containers=self.containers,
         )
 
     def _defaults(self, section: str, old: Mapping[str, str], properties: Pairs) -> Pairs:
@@ -210,6 +213,8 @@ class _Reader:
         for element in self._all("nodes"):
             name = str(element.get("uname") or element.get("id") or "")
             kind = str(element.get("type") or "member")
+            if kind == "remote" and self._is_created_by_resource(name):
+                kind = "bundle"  # other kinds follow below
             attributes = self._pairs(element.findall("instance_attributes"))
             where = dataclasses.replace(self._spot(element), name=name)
             found[name] = Node(name, "member" if kind == "normal" else kind, attributes, where)
@@ -230,7 +235,7 @@ class _Reader:
         return found
 
     def _created_node(self, primitive: Primitive) -> tuple[str, str]:
-        if primitive.agent == "ocf:pacemaker:remote":
+        if primitive.agent == REMOTE:
             return primitive.id, "remote"
         return value(primitive.meta, "remote-node") or "", "guest"
 
@@ -254,10 +259,21 @@ class _Reader:
                 self.holders[id_] = self._holder(element, within, tuple(str(each.get("id")) for each in children))
                 for child in children:
                     self._resource(child, (id_, *within))
+                for container in element.iterchildren("docker", "podman", "rkt"):
+                    self._container(self.holders[id_], str(container.tag))
             case "template":
                 pass
             case _:
                 self.unknown.append(f"the resource <{element.tag}> on line {element.sourceline}")
+
+    def _container(self, bundle: Holder, engine: str) -> None:
+        """Adds the resource that Pacemaker creates for a bundle's containers (lib/pengine/bundle.c)."""
+        id_, where = f"{bundle.id}-{engine}", bundle.spot
+        monitor = Operation("monitor", 60.0, None, "", "", True, where)
+        self.containers[id_] = Primitive(id_, f"ocf:heartbeat:{engine}", {}, {}, (monitor,), (bundle.id,), where)
+        if not bundle.children:
+            self.primitives[id_] = self.containers[id_]
+            self.holders[bundle.id] = dataclasses.replace(bundle, children=(id_,), promotable=False)
 
     def _holder(self, element: Element, within: tuple[str, ...], children: tuple[str, ...]) -> Holder:
         meta = self._pairs(element.findall("meta_attributes"))
@@ -327,8 +343,15 @@ class _Reader:
     def _levels(self) -> Iterator[Level]:
         for element in self._all("fencing-topology"):
             target = element.get("target") or element.get("target-pattern") or element.get("target-value") or ""
-            devices = str(element.get("devices") or "")
-            yield Level(str(target), tuple(devices.replace(",", " ").split()), self._spot(element))
+            devices, index = (str(element.get(name) or "") for name in ("devices", "index"))
+            yield Level(
+                str(target),
+                tuple(devices.replace(",", " ").split()),
+                self._spot(element),
+                int(index) if index.isdecimal() else 1,
+                bool(element.get("target-pattern")),
+                str(element.get("target-attribute") or ""),
+            )
 
     def _constraints(
         self,
@@ -351,7 +374,8 @@ class _Reader:
                 case "rsc_order":
                     orders += self._order(element)
                 case "rsc_ticket":
-                    tickets.append((str(element.get("ticket")), str(element.get("rsc") or ""), self._spot(element)))
+                    ids = [*self._set_members(element)] or [str(element.get("rsc") or "")]
+                    tickets += [(str(element.get("ticket")), id_, self._spot(element)) for id_ in ids]
                 case _:
                     self.unknown.append(f"the constraint <{element.tag}> on line {element.sourceline}")
         return locations, colocations, orders, tickets
@@ -368,6 +392,7 @@ class _Reader:
         for rule in rules:
             # Only simple rules are evaluated, as fence-peer handlers and `crm resource ban` write them.
             names = [each for each in rule.iter("expression") if each.get("attribute") == "#uname"]
+            names = names if all(each.get("operation") in ("eq", "ne") for each in names) else []
             node = str(names[0].get("value") or "") if len(names) == 1 else ""
             yield Location(
                 id_,

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from lxml import etree
 
@@ -11,6 +12,8 @@ from quorate.proof.evidence.documents import Spot
 Element = etree._Element
 
 FOREVER = float("inf")
+REMOTE = "ocf:pacemaker:remote"
+_MOST_INSTANCES = 10_000
 _FEATURES = (((3, 1), (1, 1)), ((3, 10), (2, 0)), ((3, 20), (2, 1)))
 """The feature sets below which a CIB is from these releases (CRM_FEATURE_SET in crm.h)."""
 
@@ -137,10 +140,16 @@ class Holder:
     attributes: Mapping[str, str] = field(default_factory=dict)
     """For a bundle: the attributes of its container, such as `replicas` and `promoted-max`."""
 
+    @property
+    def primaries(self) -> float:
+        """The maximum number of promoted instances."""
+        of_bundle = self.attributes.get("promoted-max") or self.attributes.get("masters")
+        return score(value(self.meta, "promoted-max", "master-max") or of_bundle, 1) if self.promotable else 0
+
 
 @dataclass(frozen=True)
 class Node:
-    """A node. `kind` is `member`, `remote`, or `guest` for a node that a resource creates."""
+    """A node. `kind` is `member`, `remote`, `guest` for a virtual machine, or `bundle` for a container."""
 
     name: str
     kind: str
@@ -201,6 +210,9 @@ class Level:
     target: str
     devices: tuple[str, ...]
     spot: Spot
+    index: int = 1
+    is_pattern: bool = False
+    attribute: str = ""
 
 
 @dataclass(frozen=True)
@@ -229,6 +241,11 @@ class Pacemaker:
     """Every ID in a constraint, with its place."""
     unknown: tuple[str, ...]
     """The parts that the reader skipped."""
+    containers: Mapping[str, Primitive] = field(default_factory=dict)
+    """The implicit container of each bundle: `web-podman` stands for `web-podman-0` and all other replicas.
+
+    For a bundle without a primitive it is in `primitives`, too.
+    """
 
     @property
     def spot(self) -> Spot:
@@ -244,6 +261,11 @@ class Pacemaker:
     def members(self) -> tuple[str, ...]:
         """The names of the nodes that run Corosync."""
         return tuple(name for name, node in self.nodes.items() if node.kind == "member")
+
+    @property
+    def remotes(self) -> tuple[str, ...]:
+        """The names of the remote nodes, which are also the IDs of their connections."""
+        return tuple(id_ for id_, each in self.primitives.items() if each.agent == REMOTE)
 
     @property
     def release(self) -> tuple[int, ...]:
@@ -270,6 +292,15 @@ class Pacemaker:
     def has_old_roles(self) -> bool:
         """Whether the CIB's schema has Master and Slave instead of Promoted and Unpromoted."""
         return () < self.schema_version < (3, 7)
+
+    @cached_property
+    def locations_of(self) -> Mapping[str, list[Location]]:
+        """By primitive: its location constraints, with those of its group, clone and tags."""
+        found: dict[str, list[Location]] = {id_: [] for id_ in self.primitives}
+        for each in self.locations:
+            for id_ in {member for name in each.resources for member in self.members_of(name)}:
+                found[id_].append(each)
+        return found
 
     def property(self, name: str) -> str | None:
         """The value of a cluster property. It also finds the spelling with underscores, which Pacemaker 1 accepts."""
@@ -307,6 +338,32 @@ class Pacemaker:
         inner = self.primitives.get(id_) or self.holders.get(id_)
         around = [self.holders[each] for each in (inner.within if inner else ()) if each in self.holders]
         return next((each for each in around if each.kind != "group"), None)
+
+    def instances(self, id_: str) -> int:
+        """The maximum number of instances of a resource."""
+        clone = self.holders.get(self.top(id_))
+        if clone is None or clone.kind == "group":
+            return 1
+        if clone.kind == "bundle":
+            counts = (score(clone.attributes.get(name)) for name in ("replicas", "promoted-max", "masters"))
+            number = next(filter(None, counts), 1)
+        else:
+            number = score(value(clone.meta, "clone-max"), len(self.nodes))
+        return int(max(0, min(number, _MOST_INSTANCES)))
+
+    def without_replica(self, id_: str) -> str:
+        """The key in `containers` for the container of a replica. Other IDs stay as they are."""
+        stem, _, number = id_.rpartition("-")
+        return stem if stem in self.containers and number.isdigit() else id_
+
+    def guests(self) -> dict[str, str]:
+        """By guest node: the resource that runs it, a virtual machine or the container of a replica."""
+        found = {name: id_ for id_, each in self.primitives.items() if (name := value(each.meta, "remote-node"))}
+        for id_, each in self.containers.items():
+            if id_ not in self.primitives:
+                (bundle,) = each.within
+                found |= {f"{bundle}-{number}": f"{id_}-{number}" for number in range(self.instances(bundle))}
+        return found
 
     def meta(self, id_: str, *names: str) -> str | None:
         """The effective meta attribute of a resource: its own, or else from its group or clone, or else the default."""

@@ -38,6 +38,12 @@ META = _names("""
     resource-stickiness restart-type target-role
 """)
 """Meta attributes of resources."""
+OPERATION = _names("""
+    description enabled id interval interval-origin name on-fail record-pending requires role start-delay timeout
+    OCF_CHECK_LEVEL
+""")
+"""Options of operations."""
+OPERATION_NAMES = _names("demote migrate_from migrate_to monitor notify promote reload reload-agent start stop")
 _ACTIONS = ("reboot", "off", "on", "list", "monitor", "status")
 FENCING = frozenset(
     {"pcmk_host_list", "pcmk_host_map", "pcmk_host_check", "pcmk_host_argument", "pcmk_delay_max", "pcmk_delay_base"}

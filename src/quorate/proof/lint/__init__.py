@@ -7,12 +7,18 @@ run           runs all rules
 reference     prints docs/findings.md
 hosts         shared by rules that compare files on hosts
 external      quorum devices and SBD's disks: parts outside the nodes that can fail
+fence_devices  what each fence device can do, and where
+fencer        whether and how a lost node is fenced, level by level
+sbd_settings  SBD's settings file
+agent_table   what common resource agents need
+relations     what groups and constraints imply for two resources
 
 fencing       fence devices, their targets, delays and time-outs
 sbd           fencing by watchdog or shared disk
 quorum        votes, `two_node` and quorum devices
 corosync      links, encryption, time-outs and the node list
 resources     monitors, failure handling, maintenance mode and agents
+agents        the requirements in agent_table
 roles         promotable clones and their promoted instances
 constraints   locations, colocations and orders
 timeouts      time-outs that must be longer than others

@@ -2,12 +2,25 @@
 
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.kinds import ADDRESSES, DRBD, FILESYSTEMS
-from quorate.proof.evidence.pacemaker import FOREVER, Colocation, Order, Primitive, is_true, score, value
+from quorate.proof.evidence.pacemaker import (
+    FOREVER,
+    REMOTE,
+    Colocation,
+    Location,
+    Order,
+    Primitive,
+    is_true,
+    score,
+    value,
+)
+from quorate.proof.lint.agent_table import agent_of
+from quorate.proof.lint.relations import Relations
 from quorate.proof.lint.resources import PROMOTED
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker
 
 _EARLY = (*ADDRESSES, "ocf:heartbeat:IPv6addr", "ocf:heartbeat:SendArp")
 """May start before the data is available: clients then get a refusal at once instead of a time-out."""
+_INSTEAD = {"promote": "start", "demote": "stop"}
 _HANDLERS = ("drbd-fence-by-handler-", "quorate-fence-")
 
 
@@ -25,10 +38,7 @@ def _is_drbd(pacemaker: Pacemaker, id_: str) -> bool:
 def _has_one_primary(pacemaker: Pacemaker, id_: str) -> bool:
     """Whether only one instance of a promotable clone is promoted."""
     clone = pacemaker.holders.get(pacemaker.top(id_))
-    if clone is None or not clone.promotable:
-        return False
-    most = value(clone.meta, "promoted-max", "master-max") or clone.attributes.get("promoted-max")
-    return score(most, 1) == 1
+    return clone is not None and clone.primaries == 1
 
 
 def _needs_promotion(pacemaker: Pacemaker, id_: str) -> bool:
@@ -70,6 +80,36 @@ def locations_name_existing_nodes(pacemaker: Pacemaker, evidence: Evidence) -> F
         is_unknown = each.node and each.node not in nodes and not (bundles and each.node.startswith(bundles))
         if nodes and is_unknown:
             yield Hit(each.spot, f"{each.id} names {each.node}, which isn't a node of this cluster")
+
+
+@on_pacemaker("role-never-applies", ERROR)
+def constraints_name_possible_roles(pacemaker: Pacemaker, _: Evidence) -> Found:
+    """Constraints name roles and promotions only for promotable clones.
+
+    No other resource is ever promoted or demoted, so the constraint has no effect. An order without `then-action`
+    repeats its `first-action`.
+
+    Fix: Delete the role from the constraint, or write `Started`.
+    """
+    roles = [
+        (each, id_, each.role)
+        for each in pacemaker.locations
+        for id_ in each.resources
+        if each.role.lower() in PROMOTED
+    ]
+    named: list[tuple[Location | Colocation | Order, str, str]] = [*roles]
+    for one in pacemaker.colocations:
+        named += [(one, one.resource, one.role), (one, one.other, one.other_role)]
+    for order in pacemaker.orders:
+        named += [(order, order.first, order.first_action), (order, order.then, order.then_action)]
+    applied = {each.id for each, id_, _ in roles if _is_promotable(pacemaker, id_)}  # by a pattern or a set
+    for each, id_, word in named:
+        members = pacemaker.members_of(id_)
+        if not members or each.id in applied or any(_is_promotable(pacemaker, member) for member in members):
+            continue
+        if word.lower() in (*PROMOTED, "unpromoted", "slave", *_INSTEAD):
+            todo = f"Write the action `{_INSTEAD[word]}` for {id_}." if word in _INSTEAD else ""
+            yield Hit(each.spot, f"{each.id} has `{word}` for {id_}, which is in no promotable clone", todo)
 
 
 @on_pacemaker("colocation-without-role", ERROR)
@@ -147,26 +187,50 @@ def ordered_resources_are_colocated(pacemaker: Pacemaker, _: Evidence) -> Found:
     """A resource that starts after a file system or a primary runs on the same node.
 
     With an order constraint alone, Pacemaker may mount the file system on one node and start the service on another.
+    Or it starts the address of a database on the node of a replica.
 
     Fix: Add a colocation constraint with the score `INFINITY`, or put both resources into a group.
     """
-    groups = _node_groups(pacemaker)
+    required, preferred = Relations(pacemaker), Relations(pacemaker, least=1)
     for each in mandatory(pacemaker):
         if each.first_action not in ("start", "promote") or each.then_action != "start":
             continue
         needed = [pacemaker.primitives[id_] for id_ in pacemaker.members_of(each.first)]
         later = [pacemaker.primitives[id_] for id_ in pacemaker.members_of(each.then)]
-        if not any(_is_node_local(one) for one in needed) or not later or any(one.is_fencing for one in later):
+        is_local = any(_is_node_local(one) for one in needed)
+        if (
+            not (is_local or _is_for_address(pacemaker, preferred, each))
+            or not later
+            or any(one.is_fencing for one in later)
+        ):
             continue
         if pacemaker.clone_of(later[0].id) and pacemaker.clone_of(needed[0].id):
             continue  # both run on every node
-        if not any(_root(groups, one.id) == _root(groups, other.id) for one in needed for other in later):
-            yield Hit(each.spot, f"{each.then} starts after {each.first}, but may run on another node")
+        if (required if is_local else preferred).with_colocated(each.then).isdisjoint(one.id for one in needed):
+            role = ":Promoted" if _is_promotable(pacemaker, each.first) else ""
+            line = f"colocation {each.then}-with-{each.first} inf: {each.then} {each.first}{role}"
+            todo = f"Add a colocation. In crmsh: `{line}`."
+            yield Hit(each.spot, f"{each.then} starts after {each.first}, but may run on another node", todo)
+
+
+def _is_for_address(pacemaker: Pacemaker, relations: Relations, order: Order) -> bool:
+    """Whether an order starts the address of a primary or an export. A group with an address may be a client
+    instead.
+    """
+    known = pacemaker.primitives
+    is_primary = order.first_action == "promote" and _has_one_primary(pacemaker, order.first)
+    is_export = any(
+        agent_of(known[id_]).before_address and not pacemaker.clone_of(id_) for id_ in pacemaker.members_of(order.first)
+    )
+    addresses = [known[id_].agent in _EARLY for id_ in pacemaker.members_of(order.then)]
+    if not (is_primary or is_export) or not any(addresses):
+        return False
+    return all(addresses) or not any(known[id_].agent in _EARLY for id_ in relations.with_colocated(order.first))
 
 
 def _is_node_local(primitive: Primitive) -> bool:
     """Whether only processes on the same node can use a resource."""
-    return primitive.agent in (*DRBD, *FILESYSTEMS, "ocf:heartbeat:LVM-activate")
+    return primitive.agent in (*DRBD, *FILESYSTEMS, "ocf:heartbeat:LVM", "ocf:heartbeat:LVM-activate")
 
 
 @on_pacemaker("order-loop", ERROR)
@@ -242,16 +306,17 @@ def every_resource_has_two_nodes(pacemaker: Pacemaker, evidence: Evidence) -> Fo
     symmetric = is_true(pacemaker.property("symmetric-cluster"), default=True)
     if len(nodes) < 2:
         return
+    everywhere = {*nodes, *(name for name, node in pacemaker.nodes.items() if node.kind != "bundle")}
     for id_ in dict.fromkeys(pacemaker.top(each) for each in pacemaker.primitives):
         inner = {id_, *pacemaker.members_of(id_)}
         members = [pacemaker.primitives[each] for each in pacemaker.members_of(id_)]
-        if not members or any(each.is_fencing or each.agent == "ocf:pacemaker:remote" for each in members):
+        if not members or any(each.is_fencing or each.agent == REMOTE for each in members):
             continue
         mine = [each for each in pacemaker.locations if inner & set(each.resources) and not each.rule and each.node]
         mine = [each for each in mine if not each.id.startswith("cli-")]
         banned = {each.node for each in mine if each.score == -FOREVER}
         allowed = {each.node for each in mine if each.score > -FOREVER}
-        places = (set(nodes) | set(pacemaker.nodes)) - banned if symmetric else allowed - banned
+        places = everywhere - banned if symmetric else allowed - banned
         is_guest = any(node in places and pacemaker.nodes[node].kind == "guest" for node in pacemaker.nodes)
         if len(places) == 1 and mine and not is_guest:  # a guest node fails over itself
             yield Hit(mine[0].spot, f"{id_} may only run on {', '.join(places)}")
@@ -295,28 +360,6 @@ def _waits_for_promotion(after: dict[str, set[str]], id_: str, goal: str, pacema
             elif name not in goals:
                 todo += [name, *pacemaker.members_of(name)[-1:]]
     return False
-
-
-def _node_groups(pacemaker: Pacemaker) -> dict[str, str]:
-    """Resources that must run on the same node, as a forest: by ID, a resource's parent."""
-    parent: dict[str, str] = {}
-    for each in pacemaker.colocations:
-        if each.score == FOREVER:
-            _join(parent, each.resource, each.other)
-    for holder in pacemaker.holders.values():
-        for child in holder.children:
-            _join(parent, child, holder.id)
-    return parent
-
-
-def _root(parent: dict[str, str], id_: str) -> str:
-    while parent.get(id_, id_) != id_:
-        id_ = parent[id_]
-    return id_
-
-
-def _join(parent: dict[str, str], one: str, other: str) -> None:
-    parent[_root(parent, one)] = _root(parent, other)
 
 
 @on_pacemaker("clone-not-interleaved", ERROR)

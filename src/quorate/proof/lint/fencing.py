@@ -1,69 +1,35 @@
 """Fencing: an unresponsive node must be off before its resources start elsewhere."""
 
 import re
-from collections import Counter
-from collections.abc import Iterator
 
 from quorate.proof.evidence import Corosync, Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import FOREVER, Primitive, is_true, score, seconds, value
+from quorate.proof.lint.fence_devices import (
+    FOR_TESTS,
+    NEED_HELP,
+    RESERVATIONS,
+    WATCHDOG,
+    WITHOUT_EFFECT,
+    agent_name,
+    devices,
+    fencing_enabled,
+    targets,
+    time_limit,
+    users,
+)
+from quorate.proof.lint.fencer import Fencer
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker, property_spot
 
-TEST_AGENTS = frozenset({"external/ssh", "ssh", "null", "external/null", "meatware", "fence_null", "fence_dummy"})
-TEST_AGENTS |= {"fence_manual", "suicide"}
-"""Agents that can't fence a hung node."""
-
-_RESERVATIONS = frozenset({"fence_scsi", "fence_mpath"})
-"""Agents that remove a node's key from shared disks. A node without its own key can't remove another's."""
 _ONE_TARGET = re.compile(
     r"fence_(quorate|ipmilan|ilo\d*\w*|idrac|drac\d*|imm|redfish|rsa|rsb|ipdu)|external/(ipmi|riloe|drac5)"
 )
 """Agents for the BMC of a single machine. They can't tell which node it is."""
+USABLE = (
+    "Give the node a device that cuts off its power or its disks, and allow that device on the other nodes. "
+    "If the node has levels, all devices of one level must succeed without the node's help."
+)
 _SECRET = re.compile(r"(^|[_-])(passwd|password|passphrase|secret|token|api_key|auth_key)$")
 _NOT_SECRET = re.compile(r"_script$|_file$|_path$")
-
-
-def devices(pacemaker: Pacemaker) -> Iterator[Primitive]:
-    """All fence devices that aren't disabled."""
-    for primitive in pacemaker.primitives.values():
-        stopped = (pacemaker.meta(primitive.id, "target-role") or "").lower() == "stopped"
-        if primitive.is_fencing and not stopped:
-            yield primitive
-
-
-def agent_name(device: Primitive) -> str:
-    """The agent without its class: `fence_ipmilan` for `stonith:fence_ipmilan`."""
-    return device.agent.removeprefix("stonith:")
-
-
-def targets(device: Primitive) -> frozenset[str] | None:
-    """The nodes that a device is configured for. None if the configuration names none."""
-    listed: set[str] = set()
-    for name in ("pcmk_host_list", "hostlist", "hostname"):
-        listed |= set(re.split(r"[\s,;]+", value(device.parameters, name) or "")) - {""}
-    for pair in re.split(r"[\s;]+", value(device.parameters, "pcmk_host_map") or ""):
-        if pair:
-            listed.add(re.split(r"[:=]", pair)[0])
-    return frozenset(listed) or None
-
-
-def uses_shared_disk(device: Primitive) -> bool:
-    """Whether a device fences through a shared disk: `external/sbd` or `fence_sbd`."""
-    return "sbd" in agent_name(device)
-
-
-def watchdog_fencing_configured(pacemaker: Pacemaker) -> bool:
-    """Whether the cluster relies on the watchdog of a lost node to reset it (SBD without a disk)."""
-    return bool(seconds((pacemaker.property("stonith-watchdog-timeout") or "0").lstrip("-")))
-
-
-def watchdog_fencing_active(pacemaker: Pacemaker) -> bool:
-    """Whether the cluster relies on watchdogs, and SBD runs on the nodes."""
-    return watchdog_fencing_configured(pacemaker) and is_true(pacemaker.property("have-watchdog"), default=True)
-
-
-def fencing_enabled(pacemaker: Pacemaker) -> bool:
-    """Whether Pacemaker fences nodes."""
-    return is_true(pacemaker.property("stonith-enabled"), default=True)
 
 
 @on_pacemaker("fencing-off", ERROR)
@@ -90,17 +56,16 @@ def every_node_can_be_fenced(pacemaker: Pacemaker, evidence: Evidence) -> Found:
 
     Fix: Add a fence device with the node's name in `pcmk_host_list`.
     """
-    if not fencing_enabled(pacemaker) or watchdog_fencing_active(pacemaker):
-        return
-    usable = [each for each in devices(pacemaker) if agent_name(each) not in TEST_AGENTS]
-    covered = [targets(each) for each in usable]
-    ids = {each.id for each in usable}
-    have_level = {level.target for level in pacemaker.levels if set(level.devices) <= ids}
-    names = dict.fromkeys((*evidence.nodes, *(node.name for node in pacemaker.nodes.values() if node.kind != "guest")))
-    for name in names:
-        if name not in have_level and not any(each is None or name in each for each in covered):
-            node = pacemaker.nodes.get(name)
-            yield Hit(node.spot if node else pacemaker.spot, f"{name} has no usable fence device")
+    fencer = Fencer(pacemaker, evidence)
+    for name in fencer.machines if fencing_enabled(pacemaker) else ():
+        fencing = fencer.of(name)
+        if fencing.works or any(agent_name(each) not in NEED_HELP for each in fencing.failed):
+            continue  # wrong time-outs and settings of SBD have their own rules
+        where = pacemaker.nodes[name].spot if name in pacemaker.nodes else pacemaker.spot
+        if fencing.reason:
+            yield Hit(where, f"{name} has no usable fence device: {fencing.reason}", USABLE)
+        else:
+            yield Hit(where, f"{name} has no usable fence device")
 
 
 @on_pacemaker("fence-device-stopped", WARNING)
@@ -117,16 +82,21 @@ def no_device_is_disabled(pacemaker: Pacemaker, _: Evidence) -> Found:
 
 
 @on_pacemaker("fence-for-show", ERROR)
-def devices_can_fence_a_hung_node(pacemaker: Pacemaker, _: Evidence) -> Found:
+def devices_can_fence_a_hung_node(pacemaker: Pacemaker, evidence: Evidence) -> Found:
     """Every fence device cuts off a node's power or its access to the disks.
 
     Some agents are only for tests: `external/ssh`, `fence_dummy`, `null`, `meatware`. They need the help of the hung
     node or of an operator, or report success without any action. A node that hangs then leads to two primaries.
+    `fence_kdump` needs a further level, and `fence_heuristics_ping` or `fence_compute` a further device in their level.
 
     Fix: Use the BMC (`fence_ipmilan`, `fence_redfish`), the PDU, the hypervisor, or SBD.
     """
+    fencer = Fencer(pacemaker, evidence)
+    hopeless = [each for each in map(fencer.of, fencer.machines) if not each.works]
+    relied_on = {device.id for each in hopeless for device in (*each.by, *each.failed)}
     for device in devices(pacemaker):
-        if agent_name(device) in TEST_AGENTS:
+        agent = agent_name(device)
+        if agent in FOR_TESTS or (device.id in relied_on and agent in {*NEED_HELP, *WITHOUT_EFFECT}):
             yield Hit(device.spot, f"{device.id} uses {agent_name(device)}, which can't fence a hung node")
 
 
@@ -180,7 +150,7 @@ def devices_are_different(pacemaker: Pacemaker, _: Evidence) -> Found:
 
 
 @on_pacemaker("fenced-by-itself", WARNING)
-def no_device_runs_on_its_target(pacemaker: Pacemaker, _: Evidence) -> Found:
+def no_device_runs_on_its_target(pacemaker: Pacemaker, evidence: Evidence) -> Found:
     """No fence device runs on the node that it fences.
 
     On that node, the device's monitor tests a connection that fencing never uses. Whether the other nodes reach the BMC
@@ -191,15 +161,32 @@ def no_device_runs_on_its_target(pacemaker: Pacemaker, _: Evidence) -> Found:
     """
     for device in devices(pacemaker):
         names = targets(device)
-        if names is None or len(names) != 1 or device.within:
+        if names is None or len(names) != 1 or device.within or agent_name(device) in (*RESERVATIONS, WATCHDOG):
             continue
-        (target,) = names
-        constraints = [each for each in pacemaker.locations if device.id in each.resources and each.node]
-        is_banned = any(each.score == -FOREVER and (each.node == target) != each.negated for each in constraints)
-        needs_permission = not is_true(pacemaker.property("symmetric-cluster"), default=True)
-        is_permitted = any(each.node == target and each.score >= 0 for each in constraints)
-        if not is_banned and (is_permitted or not needs_permission) and target in pacemaker.nodes:
-            yield Hit(device.spot, f"{device.id} may run on {target}, the node that it fences")
+        if names < users(pacemaker, device, evidence.nodes):
+            yield Hit(device.spot, f"{device.id} may run on {min(names)}, the node that it fences")
+
+
+@on_pacemaker("unfencing-impossible", ERROR)
+def nodes_can_register_their_keys(pacemaker: Pacemaker, evidence: Evidence) -> Found:
+    """With `fence_scsi` or `fence_mpath`, each node can unfence itself.
+
+    A node registers its key on the shared disks before it starts resources. Pacemaker only does that for a device with
+    `provides=unfencing`, and only on nodes that may use the device. A node without a key can't write, or fence others.
+
+    Fix: Set the meta attribute `provides=unfencing` for the device.
+    """
+    for device in devices(pacemaker):
+        if agent_name(device) not in RESERVATIONS:
+            continue
+        provides = pacemaker.meta(device.id, "provides") or value(device.parameters, "provides")
+        is_required = any(pacemaker.meta(id_, "requires") == "unfencing" for id_ in pacemaker.primitives)
+        if provides != "unfencing" and not is_required and not pacemaker.is_before_2:
+            yield Hit(device.spot, f"{device.id} has no `provides=unfencing`")
+        own = {*evidence.nodes}.intersection(targets(device) or ())
+        for node in sorted(own - users(pacemaker, device, own)):
+            todo = "Change the location constraints, so that each device may run on its own nodes."
+            yield Hit(device.spot, f"{node} can't unfence itself: {device.id} may not run there", todo)
 
 
 @on_pacemaker("fence-race", ERROR)
@@ -215,7 +202,7 @@ def two_nodes_do_not_fence_each_other(pacemaker: Pacemaker, evidence: Evidence) 
     if (
         len(evidence.nodes) != 2
         or not fencing_enabled(pacemaker)
-        or all(agent_name(device) in _RESERVATIONS for device in devices(pacemaker))
+        or all(agent_name(device) in RESERVATIONS for device in devices(pacemaker))
         or (evidence.corosync and not _both_keep_quorum(evidence.corosync))
     ):
         return
@@ -258,7 +245,8 @@ def power_is_switched_off_first(pacemaker: Pacemaker, _: Evidence) -> Found:
 
     With `method=cycle` the agent may report success before the node is off, or if it never was off (fence_ipmilan(8)).
 
-    Fix: Set `method=onoff`.
+    Fix: Set `method=onoff`, with `disable_timeout=false` from Pacemaker 2 on. Without the latter, the fencing of a node
+    that stays off never ends.
     """
     for device in devices(pacemaker):
         if (pair := device.parameters.get("method")) and pair.value == "cycle":
@@ -266,7 +254,7 @@ def power_is_switched_off_first(pacemaker: Pacemaker, _: Evidence) -> Found:
 
 
 @on_pacemaker("dead-node-not-fenced", ERROR)
-def a_dead_machine_counts_as_fenced(pacemaker: Pacemaker, _: Evidence) -> Found:
+def a_dead_machine_counts_as_fenced(pacemaker: Pacemaker, evidence: Evidence) -> Found:
     """Fencing succeeds even if the node can't be switched on again.
 
     To reboot a node, the agent switches it off, then on, and waits until it is on. Under Pacemaker 2.0 and later it
@@ -279,18 +267,20 @@ def a_dead_machine_counts_as_fenced(pacemaker: Pacemaker, _: Evidence) -> Found:
     """
     if pacemaker.is_before_2:
         return
-    general = seconds(pacemaker.property("stonith-timeout")) or 60.0
-    levels = Counter(level.target for level in pacemaker.levels)
+    fencer = Fencer(pacemaker, evidence)
+    # Another level may follow. In a level of several devices, the fencer ignores a failed `on`.
+    last = {name: [each.devices for each in fencer.levels(name)[-1:]] for name in fencer.machines}
     reboots = (pacemaker.property("stonith-action") or "reboot").lower() == "reboot"
     for device in devices(pacemaker) if reboots else ():
         if not (agent_name(device).startswith("fence_") and _ONE_TARGET.fullmatch(agent_name(device))):
             continue
         if (value(device.parameters, "pcmk_reboot_action") or "reboot") != "reboot":
             continue
-        names = targets(device)
-        if value(device.parameters, "method") == "cycle" or (names and all(levels[each] > 1 for each in names)):
-            continue  # the agent doesn't check the power state, or another level follows if this one fails
-        limit = seconds(value(device.parameters, "pcmk_reboot_timeout")) or general
+        if value(device.parameters, "method") == "cycle":
+            continue  # the agent doesn't check the power state
+        if all(last.get(name, []) not in ([], [(device.id,)]) for name in targets(device) or [""]):
+            continue
+        limit = time_limit(pacemaker, device)
         power_timeout = seconds(value(device.parameters, "power_timeout") or "20") or FOREVER
         if is_true(value(device.parameters, "disable_timeout"), default=True):
             yield Hit(device.spot, f"{device.id} ({agent_name(device)}) waits without a limit for a node to switch on")

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.history import Failure, failures
 from quorate.proof.evidence.pacemaker import FOREVER, score
-from quorate.proof.lint.fencing import fencing_enabled
+from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker
 
 

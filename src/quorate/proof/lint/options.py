@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from quorate.proof.evidence import Corosync, Drbd, Evidence, Pacemaker, Spot
 from quorate.proof.evidence.corosync_options import KNOWN, is_known, refused
 from quorate.proof.evidence.corosync_syntax import SECTIONS
-from quorate.proof.evidence.pacemaker import Pairs
-from quorate.proof.evidence.pacemaker_options import FENCING, META, PROPERTIES, replacement
+from quorate.proof.evidence.pacemaker import Pair, Pairs
+from quorate.proof.evidence.pacemaker_options import FENCING, META, OPERATION, OPERATION_NAMES, PROPERTIES, replacement
 from quorate.proof.evidence.pacemaker_options import refused as refused_by_pacemaker
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_corosync, on_drbd, on_pacemaker
 
@@ -48,7 +48,14 @@ def options_are_spelt_correctly(pacemaker: Pacemaker, _: Evidence) -> Found:
     yield from _misspelt(pacemaker, pacemaker.defaults, META)
     for each in pacemaker.resources:
         yield from _misspelt(pacemaker, each.meta, META, each.id)
+    yield from _misspelt(pacemaker, pacemaker.operation_defaults, OPERATION, "op_defaults")
     for primitive in pacemaker.primitives.values():
+        for one in primitive.operations:
+            options = {name: Pair(text, one.spot) for name, text in one.options.items()}
+            yield from _misspelt(pacemaker, options, OPERATION, f"the {one.name} of {primitive.id}")
+            if one.name not in OPERATION_NAMES and (meant := probable(one.name, OPERATION_NAMES)):
+                what = f"`{one.name}` of {primitive.id} isn't an operation; probably `{meant}` is meant"
+                yield Hit(one.spot, what, f"Write `{meant}`.")
         if primitive.is_fencing:
             own = {name: pair for name, pair in primitive.parameters.items() if name.startswith("pcmk")}
             yield from _misspelt(pacemaker, own, FENCING, primitive.id)

@@ -2,6 +2,7 @@
 
 from quorate.proof.evidence import Corosync, Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import is_true
+from quorate.proof.lint.agent_table import agent_of
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_corosync, on_pacemaker, property_spot
 
 
@@ -34,7 +35,11 @@ def quorum_is_required(pacemaker: Pacemaker, _: Evidence) -> Found:
     corosync.conf instead.
     """
     if ignores_quorum(pacemaker) and not (len(pacemaker.members) == 2 and _lacks_votequorum(pacemaker)):
-        yield Hit(property_spot(pacemaker, "no-quorum-policy"), "`no-quorum-policy` is ignore")
+        policy = "freeze" if any(agent_of(each).freezes for each in pacemaker.primitives.values()) else "stop"
+        todo = f"Set `no-quorum-policy={policy}`."
+        if len(pacemaker.members) == 2:
+            todo += " Before that, corosync.conf needs `two_node: 1` or a quorum device."
+        yield Hit(property_spot(pacemaker, "no-quorum-policy"), "`no-quorum-policy` is ignore", todo)
 
 
 def _lacks_votequorum(pacemaker: Pacemaker) -> bool:

@@ -8,7 +8,7 @@ from quorate.proof.evidence import Evidence, Pacemaker, Spot
 from quorate.proof.evidence.kinds import DRBD
 from quorate.proof.evidence.pacemaker import FOREVER, Operation, Primitive, is_true, score, seconds, value
 from quorate.proof.lint.drbd import shares_disks
-from quorate.proof.lint.fencing import fencing_enabled
+from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.hosts import spot
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_hosts, on_pacemaker, property_spot
 
@@ -174,6 +174,7 @@ def resources_stay(pacemaker: Pacemaker, _: Evidence) -> Found:
     outage.
 
     Fix: Set the resource default `resource-stickiness` above 0, and above the scores of constraints that prefer a node.
+    Keep it below those of colocations that keep resources apart.
     """
     for primitive in service_resources(pacemaker):
         if pacemaker.clone_of(primitive.id) or pacemaker.is_conditional("resource-stickiness"):

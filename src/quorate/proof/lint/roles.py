@@ -1,27 +1,9 @@
 """Promotable clones of any agent but DRBD's: one instance is primary, and the others must follow it."""
 
 from quorate.proof.evidence import Evidence, Pacemaker
-from quorate.proof.evidence.pacemaker import Primitive, is_true, score, value
+from quorate.proof.evidence.pacemaker import is_true
+from quorate.proof.lint.agent_table import agent_of
 from quorate.proof.lint.rule import ERROR, Found, Hit, on_pacemaker
-
-ONE_PRIMARY = frozenset({"pgsql", "pgsqlms", "mysql", "mariadb", "redis", "SAPHana", "SAPHanaController"})
-ONE_PRIMARY |= {"ovndb-servers"}
-"""Agents of servers with one writable instance."""
-WITHOUT_NOTIFICATIONS = frozenset({"SAPHana", "SAPHanaController"})
-"""Of these, the agents that need no notifications."""
-ONLY_PROMOTABLE = frozenset({"pgsqlms", "galera", "SAPHana", "SAPHanaController", "ovndb-servers"})
-"""Agents that never work without a promotion."""
-
-
-def agent_type(primitive: Primitive) -> str:
-    """The last part of an OCF agent's name, which is the same with every provider. Empty for other classes."""
-    return primitive.agent.rpartition(":")[2] if primitive.agent.startswith("ocf:") else ""
-
-
-def needs_promotion(primitive: Primitive) -> bool:
-    """Whether a server only works in a promotable clone."""
-    replicates = value(primitive.parameters, "rep_mode") in ("sync", "async")
-    return agent_type(primitive) in ONLY_PROMOTABLE or (agent_type(primitive) == "pgsql" and replicates)
 
 
 @on_pacemaker("clone-not-promotable", ERROR)
@@ -35,7 +17,7 @@ def servers_with_roles_are_promotable(pacemaker: Pacemaker, _: Evidence) -> Foun
     """
     for primitive in pacemaker.primitives.values():
         clone = pacemaker.clone_of(primitive.id)
-        if needs_promotion(primitive) and not (clone and clone.promotable):
+        if agent_of(primitive).only_promotable and not (clone and clone.promotable):
             yield Hit(primitive.spot, f"{primitive.id} ({primitive.agent}) isn't in a promotable clone")
 
 
@@ -50,11 +32,8 @@ def servers_have_one_primary(pacemaker: Pacemaker, _: Evidence) -> Found:
     """
     for primitive in pacemaker.primitives.values():
         clone = pacemaker.clone_of(primitive.id)
-        if clone is None or not clone.promotable or agent_type(primitive) not in ONE_PRIMARY:
-            continue
-        most = value(clone.meta, "promoted-max", "master-max") or clone.attributes.get("promoted-max")
-        if score(most, 1) > 1:
-            yield Hit(clone.spot, f"{clone.id} may have {most} primaries")
+        if clone and clone.primaries > 1 and agent_of(primitive).one_primary:
+            yield Hit(clone.spot, f"{clone.id} may have {clone.primaries:g} primaries")
 
 
 @on_pacemaker("promotable-without-notify", ERROR)
@@ -70,6 +49,5 @@ def replicas_are_notified(pacemaker: Pacemaker, _: Evidence) -> Found:
         clone = pacemaker.clone_of(primitive.id)
         if clone is None or clone.kind == "bundle" or not clone.promotable:
             continue  # in a bundle, the option belongs to the primitive
-        needs = agent_type(primitive) in ONE_PRIMARY - WITHOUT_NOTIFICATIONS
-        if needs and not is_true(pacemaker.meta(clone.id, "notify")):
+        if agent_of(primitive).notified and not is_true(pacemaker.meta(primitive.id, "notify")):
             yield Hit(clone.spot, f"{clone.id} has no `notify=true`")

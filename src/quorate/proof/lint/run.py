@@ -8,6 +8,7 @@ from quorate.proof.evidence import Evidence, Spot
 # Each of these modules registers its rules on import.
 from quorate.proof.lint import (  # noqa: F401
     addresses,
+    agents,
     certificates,
     constraints,
     corosync,

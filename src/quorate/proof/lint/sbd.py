@@ -2,8 +2,14 @@
 
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.lint import external
-from quorate.proof.lint.fencing import devices, uses_shared_disk, watchdog_fencing_active, watchdog_fencing_configured
-from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker, property_spot
+from quorate.proof.lint.fence_devices import (
+    devices,
+    uses_shared_disk,
+    watchdog_fencing_active,
+    watchdog_fencing_configured,
+)
+from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_pacemaker, property_spot
+from quorate.proof.lint.sbd_settings import disabling, has_disk, late_quorum
 
 
 @on_pacemaker("watchdog-two-nodes", ERROR)
@@ -15,9 +21,11 @@ def two_nodes_need_more_than_watchdogs(pacemaker: Pacemaker, evidence: Evidence)
 
     Fix: Add a shared disk for SBD, a BMC or a quorum device.
     """
-    disk = any(uses_shared_disk(device) for device in devices(pacemaker))
-    device = evidence.corosync is not None and evidence.corosync.has_device
-    if watchdog_fencing_active(pacemaker) and not disk and not device and len(evidence.nodes) == 2:
+    if not watchdog_fencing_active(pacemaker) or has_disk(pacemaker) or len(evidence.nodes) != 2:
+        return
+    if evidence.corosync is None:
+        yield Missing("corosync.conf")
+    elif not evidence.corosync.has_device:
         yield Hit(property_spot(pacemaker, "stonith-watchdog-timeout"), "the two nodes rely on their watchdogs alone")
 
 
@@ -50,3 +58,28 @@ def disks_are_one_or_three(pacemaker: Pacemaker, evidence: Evidence) -> Found:
     for device in devices(pacemaker):
         if uses_shared_disk(device) and len(external.disks_of(device, evidence)) == 2:
             yield Hit(device.spot, f"{device.id} has two disks")
+
+
+@on_pacemaker("sbd-resets-nothing", ERROR)
+def sbd_can_reset_its_node(pacemaker: Pacemaker, evidence: Evidence) -> Found:
+    """SBD has a watchdog, and monitors the fence device's disks or Pacemaker.
+
+    With this setting a lost node continues to run, while the others count it as fenced.
+
+    Fix: Correct SBD's settings on all nodes, then restart the cluster software on one node at a time.
+    """
+    if watchdog_fencing_active(pacemaker) or has_disk(pacemaker):
+        yield from disabling(pacemaker, evidence)
+
+
+@on_pacemaker("watchdog-before-quorum", ERROR)
+def watchdogs_outlast_the_quorum_device(pacemaker: Pacemaker, evidence: Evidence) -> Found:
+    """With SBD and no disk, the watchdog's time-out is longer than the quorum device's `sync_timeout`.
+
+    An isolated node may detect its loss of quorum only after `sync_timeout`. The other nodes have then started its
+    resources already. Current releases of SBD treat such a cluster as one without quorum.
+
+    Fix: Set `SBD_WATCHDOG_TIMEOUT` above `sync_timeout`, and `stonith-watchdog-timeout` to twice that.
+    """
+    if watchdog_fencing_active(pacemaker):
+        yield from late_quorum(pacemaker, evidence)

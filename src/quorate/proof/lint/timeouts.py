@@ -1,22 +1,22 @@
 """Time-outs that must be longer than others. `proof.budget` calculates the length of an outage."""
 
 import re
-from collections.abc import Iterator
 
-from quorate.proof.evidence import Drbd, Evidence, HostFile, Pacemaker, Spot
+from quorate.proof.evidence import Drbd, Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import seconds, value
-from quorate.proof.lint.external import SBD_SETTINGS
-from quorate.proof.lint.fencing import devices, uses_shared_disk, watchdog_fencing_active
-from quorate.proof.lint.hosts import files
+from quorate.proof.lint.fence_devices import (
+    agent_delays,
+    devices,
+    time_limit,
+    uses_shared_disk,
+    watchdog_fencing_active,
+)
 from quorate.proof.lint.resources import service_resources
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, drbd_primitives, on_drbd, on_pacemaker
+from quorate.proof.lint.sbd_settings import MSGWAIT, watchdog_wait, watchdogs
 
 HANDLER = 90.0
 """Default time-out of drbd-utils' crm-fence-peer scripts, in seconds."""
-SBD_WATCHDOG = 5.0
-"""Default of SBD_WATCHDOG_TIMEOUT in seconds, sbd(8)."""
-MSGWAIT = 10.0
-"""Seconds until a message on SBD's disk counts as delivered: the default of `sbd create`, twice `SBD_WATCHDOG`."""
 _SLOW = re.compile(
     r"ocf:(linbit|quorate):drbd|ocf:quorate:filesystem|"
     r"ocf:heartbeat:(Filesystem|mysql|mariadb|galera|pgsql|rabbitmq\S*|VirtualDomain|db2)"
@@ -51,10 +51,8 @@ def fencing_outlasts_its_delays(pacemaker: Pacemaker, _: Evidence) -> Found:
 
     Fix: Raise `stonith-timeout` or `pcmk_reboot_timeout`, or lower `power_wait` and `delay`.
     """
-    general = seconds(pacemaker.property("stonith-timeout")) or 60.0
     for device in devices(pacemaker):
-        limit = seconds(value(device.parameters, "pcmk_reboot_timeout", "pcmk_off_timeout")) or general
-        waits = sum(seconds(value(device.parameters, name)) or 0.0 for name in ("delay", "power_wait", "reboot_wait"))
+        limit, waits = time_limit(pacemaker, device), agent_delays(device)
         if waits >= limit:
             yield Hit(device.spot, f"{device.id} has delays of {waits:g} s, but its time-out is {limit:g} s")
         if uses_shared_disk(device):
@@ -77,31 +75,16 @@ def the_cluster_waits_for_watchdogs(pacemaker: Pacemaker, evidence: Evidence) ->
     if not watchdog_fencing_active(pacemaker):
         return
     waits = watchdog_wait(pacemaker, evidence)
-    found = list(_watchdogs(evidence))
+    found = watchdogs(evidence)
     for where, fires in found:
         if waits < 2 * fires:
             yield Hit(
-                where, f"the watchdog needs {fires:g} s, so the cluster must wait {2 * fires:g} s, not {waits:g} s"
+                where,
+                f"the watchdog needs {fires:g} s, so the cluster must wait {2 * fires:g} s, not {waits:g} s",
+                f"Set `stonith-watchdog-timeout={2 * fires:g}s`.",
             )
     if not found:
         yield Missing("SBD's settings on the nodes")
-
-
-def watchdog_wait(pacemaker: Pacemaker, evidence: Evidence) -> float:
-    """Seconds that the cluster waits for a lost node's watchdog, 0 if it doesn't rely on one."""
-    written = (pacemaker.property("stonith-watchdog-timeout") or "").strip()
-    if written.startswith("-"):  # Pacemaker then uses twice SBD's time-out
-        return 2 * max((fires for _, fires in _watchdogs(evidence)), default=SBD_WATCHDOG)
-    return seconds(written) or 0.0
-
-
-def _watchdogs(evidence: Evidence) -> Iterator[tuple[Spot, float]]:
-    """SBD's settings file on each node, and the watchdog's time-out in seconds."""
-    for path in SBD_SETTINGS:
-        for where, file in files(evidence, path):
-            if isinstance(file, HostFile) and file.text is not None:
-                match = re.search(r"^\s*SBD_WATCHDOG_TIMEOUT=[\"']?(\d+)", file.text, re.MULTILINE)
-                yield where, float(match[1]) if match else SBD_WATCHDOG
 
 
 @on_drbd("promote-shorter-than-handler", ERROR)

@@ -15,6 +15,7 @@ healthy      the CIB of the cluster in a healthy state
 joining      the state of a node that has just joined
 coordinator  the designated controller, which rules may evaluate
 recorded     the CIB of the cluster in its recorded state
+tickets      resources that wait for a ticket
 votes        whether the remaining nodes have quorum
 scores       the scheduler's scores, and the state that they are based on
 why          explains where a resource runs, or why it is stopped

@@ -13,7 +13,7 @@ from lxml import etree
 from quorate.errors import InputError
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.scheduler.failures import Prediction, Running, Scheduler
-from quorate.proof.scheduler.healthy import attributes_of
+from quorate.proof.scheduler.healthy import DEAD_REMOTE, attributes_of
 from quorate.proof.scheduler.joining import joined
 from quorate.proof.services import Service
 
@@ -84,7 +84,8 @@ def change_of(evidence: Evidence, verb: Verb, names: Iterable[str]) -> Change:
         return Change(verb, names)
     if not names:
         raise InputError(f"`{verb}` needs a node", todo=f"Write `--what-if {verb}:NODE`.")
-    _require(names, places if verb is Verb.STANDBY else evidence.nodes, "node")
+    machines = (*evidence.nodes, *(pacemaker.remotes if pacemaker else ()))
+    _require(names, places if verb is Verb.STANDBY else machines, "node")
     return Change(verb, names)
 
 
@@ -99,8 +100,12 @@ def with_returned(cib: Element, names: Iterable[str], healthy: Element) -> None:
     status = cib.find("status")
     assert status is not None, "the scheduler writes it"
     for name in names:
+        if bans := cib.findall(f"configuration/constraints/rsc_location[@id='{DEAD_REMOTE}{name}']"):
+            next(bans[0].iterancestors()).remove(bans[0])
+            continue
         before = healthy.find(f"status/node_state[@uname='{name}']")
-        assert before is not None, "all nodes were members"
+        if before is None or before.get("remote_node"):
+            continue  # a remote node that wasn't fenced
         for state in status.findall(f"node_state[@uname='{name}']"):
             status.remove(state)
         status.append(joined(name, str(before.get("id")), attributes_of(before), status))

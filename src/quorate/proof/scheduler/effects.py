@@ -1,5 +1,6 @@
 """What a failure or a change does to each service, from the placement before and after it and the actions. Pure."""
 
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping
 
 from quorate.proof.evidence import Pacemaker
@@ -10,11 +11,6 @@ from quorate.proof.services import Service
 
 _HARMLESS = ("monitor", "notify", "fence", "cancel", "delete")
 """Actions that change no resource. `delete` is for the history of a stopped one."""
-
-
-def is_handled(id_: str, actions: Iterable[Action]) -> bool:
-    """Whether the actions do something about a failed resource: they stop or restart it, or fence its node."""
-    return any(each.what == "fence" or (each.resource == id_ and each.what not in _HARMLESS) for each in actions)
 
 
 class Effects:
@@ -32,45 +28,40 @@ class Effects:
         left: Collection[str] = (),
     ) -> Mapping[str, Effect]:
         """The effect on each service, by name. `left` has the failed resources that stay failed."""
-        touched = {action.resource for action in actions if action.what not in _HARMLESS}
-        stopped: dict[str, set[str]] = {}
+        by_primitive: dict[str, list[Action]] = defaultdict(list)
         for each in actions:
-            if each.what == "stop":
-                stopped.setdefault(each.resource, set()).add(each.node)
+            by_primitive[self._pacemaker.without_replica(each.resource)].append(each)
 
         def on_service(service: Service) -> Effect:
-            """A clone without `interleave` may stop on all healthy nodes, and start again."""
-            worst = Effect.NONE
-            for id_ in (id_ for id_ in service.primitives if before.on.get(id_)):
-                worst = max(worst, self._on(id_, failure, before, after, id_ in touched, id_ in left))
-                healthy = {*before.on[id_]} - failure.nodes if id_ in stopped else None
-                if healthy and stopped[id_] >= healthy:
-                    worst = max(worst, Effect.INTERRUPTED)
-                if not after.on.get(id_):
-                    worst = Effect.GONE
-            return worst
+            running = (id_ for id_ in service.primitives if before.on.get(id_))
+            found = (self._on(id_, failure, before, after, by_primitive[id_], id_ in left) for id_ in running)
+            return max(found, default=Effect.NONE)
 
         own = {each.name: on_service(each) for each in self._services}
         return {each.name: _with_dependencies(each, own) for each in self._services}
 
-    def _on(self, id_: str, failure: Failure, before: Running, after: Running, touched: bool, left: bool) -> Effect:
-        was, now = before.on.get(id_, ()), after.on.get(id_, ())
+    def is_handled(self, id_: str, actions: Iterable[Action]) -> bool:
+        """Whether the actions do something about a failed resource: they stop or restart it, or fence its node."""
+        own = self._pacemaker.without_replica
+        return any(
+            each.what == "fence" or (own(each.resource) == own(id_) and each.what not in _HARMLESS) for each in actions
+        )
+
+    def _on(
+        self, id_: str, failure: Failure, before: Running, after: Running, actions: list[Action], left: bool
+    ) -> Effect:
+        was, now = before.on[id_], after.on.get(id_, ())
         active_was, active_now = before.promoted.get(id_, ()), after.promoted.get(id_, ())
-        hit = id_ in failure.resources
-        if self._pacemaker.clone_of(id_) is None:
-            if left or not now:
-                return Effect.GONE
-            return Effect.INTERRUPTED if touched or set(was) & failure.nodes or hit else Effect.NONE
-        if active_was and (left or not active_now):
+        if not now or (active_was and (left or not active_now)):
             return Effect.GONE
-        if len(active_was) > 1:  # as in Galera, each works without the others
-            was, now = active_was, active_now
-        elif active_was and (set(active_now) != set(active_was) or (hit and touched)):
-            return Effect.INTERRUPTED
-        if hit and (len(was) == 1 or (len(active_was) != 1 and self._is_behind_address(id_, before))):
-            # The clients' address runs together with one instance, and that one failed.
+        hit = id_ in failure.resources
+        if hit and (len(active_was or was) == 1 or self._is_behind_address(id_, before)):
             return Effect.GONE if left else Effect.INTERRUPTED
-        return Effect.REDUNDANCY if len(now) < len(was) or hit else Effect.NONE
+        running = _undisturbed(was, now, actions, "stop", "start")
+        active = _undisturbed(active_was, active_now, actions, "demote", "promote")
+        if not running or (active_was and not active):
+            return Effect.INTERRUPTED
+        return Effect.REDUNDANCY if hit or running < len(was) or active < len(active_was) else Effect.NONE
 
     def _is_behind_address(self, id_: str, running: Running) -> bool:
         """Whether a part of the same service must run together with one instance of this clone."""
@@ -83,6 +74,16 @@ class Effects:
             for follower in self._pacemaker.members_of(each.resource)
             if follower in service.primitives
         )
+
+
+def _undisturbed(was: tuple[str, ...], now: tuple[str, ...], actions: list[Action], end: str, begin: str) -> int:
+    """The number of instances that keep their role throughout. Fencing ends an instance without any action on it."""
+    if was == now and not actions:
+        return len(was)
+    ended, begun, migrated = (
+        Counter(each.node for each in actions if each.what == what) for what in (end, begin, "migrate_to")
+    )
+    return ((Counter(was) - ended) & (Counter(now) - begun)).total() + (Counter(was) & migrated).total()
 
 
 def _with_dependencies(service: Service, own: Mapping[str, Effect]) -> Effect:

@@ -20,13 +20,15 @@ from quorate.progress import Say
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import Operation, is_converted
 from quorate.proof.lint import external
-from quorate.proof.lint.fencing import fencing_enabled
+from quorate.proof.lint.fence_devices import fencing_enabled
+from quorate.proof.lint.fencer import Fencer
 from quorate.proof.lint.quorum import ignores_quorum
 from quorate.proof.lint.resources import PROMOTED, monitors
 from quorate.proof.scheduler import coordinator
-from quorate.proof.scheduler.effects import Effects, is_handled
+from quorate.proof.scheduler.effects import Effects
 from quorate.proof.scheduler.healthy import (
     with_dead_links,
+    with_dead_remotes,
     with_everything_started,
     with_healthy_status,
     without_thresholds,
@@ -85,8 +87,8 @@ class Scheduler:
         self._healthy: _Healthy | None = None
         self._without: dict[tuple[bool, tuple[str, ...]], tuple[Running, Path]] = {}
         """By quorum and lost nodes: the placement and the CIB after the reaction, from `Simulation.settle`."""
-        self._fencible: dict[tuple[str, frozenset[str]], bool] = {}
-        """By node and lost parts outside the nodes: whether the node can be fenced."""
+        self._fencer = Fencer(self.pacemaker, evidence)
+        self._remotes, self._guests = self.pacemaker.remotes, self.pacemaker.guests()
         self.start = Start()
         """The state from which predictions start. Known after the first one."""
 
@@ -100,15 +102,21 @@ class Scheduler:
         """The placement of all resources without failures. Raises Unpredictable."""
         return self._start().running
 
-    def never_run(self) -> tuple[str, ...]:
-        """Services that don't run completely, even without failures."""
+    def never_run(self, excused: Collection[str] = ()) -> tuple[str, ...]:
+        """Services that don't run completely, even without failures. `excused` primitives needn't run."""
         running = self.healthy()
-        return tuple(each.name for each in self.services if not all(running.on.get(id_) for id_ in each.primitives))
+        return tuple(
+            each.name
+            for each in self.services
+            if not all(running.on.get(id_) or id_ in excused for id_ in each.primitives)
+        )
 
     def single_failures(self) -> list[Failure]:
         """Each node, resource, link that rules evaluate, the quorum device and each of SBD's disks."""
-        nodes = [Failure(name, nodes=frozenset({name})) for name in self.evidence.nodes]
-        working = [id_ for id_, each in self.pacemaker.primitives.items() if not each.is_fencing]
+        nodes = [Failure(name, nodes=frozenset({name})) for name in (*self.evidence.nodes, *self._remotes)]
+        working = [
+            id_ for id_, each in self.pacemaker.primitives.items() if not each.is_fencing and id_ not in self._remotes
+        ]
         links = [
             Failure(f"{node}'s link to {network}", links=frozenset({(node, network)}))
             for network in self._watched_networks()
@@ -124,7 +132,7 @@ class Scheduler:
         return [name.removeprefix(PREFIX) for name in named if name.startswith(PREFIX)]
 
     def double_failures(self) -> list[Failure]:
-        """Each pair of nodes, and each node together with the quorum device or one of SBD's disks."""
+        """Each pair of members, and each member together with the quorum device or one of SBD's disks."""
         nodes = self.evidence.nodes
         pairs = [(one, other) for index, one in enumerate(nodes) for other in nodes[index + 1 :]]
         both = [Failure(f"{one} and {other}", nodes=frozenset({one, other})) for one, other in pairs]
@@ -179,22 +187,37 @@ class Scheduler:
             return Prediction(failure, (), dict.fromkeys((each.name for each in self.services), Effect.GONE), False)
         without_device = external.device_host(self.evidence.corosync) in failure.outside
         quorate = is_quorate(self.evidence, failure.nodes, without_device=without_device)
-        stuck = self._stuck(failure, quorate)
+        stuck = self._stuck(failure, failure.nodes, quorate)
         failing: dict[str, list[str]] = {}
         unnoticed = []
-        for id_ in sorted(failure.resources):
+        connections = failure.nodes.intersection(self._remotes).difference(stuck)
+        for id_ in sorted(failure.resources | connections):
             if specs := self._injections(id_, before):
                 failing[id_] = specs
             elif before.on.get(id_):
                 unnoticed.append(id_)
         actions, after = self._settled(failure, stuck, failing, quorate)
+        fenced = {each.node for each in actions if each.what == "fence"} - failure.nodes - self._guests.keys()
+        if further := self._stuck(failure, fenced, quorate):  # after a failed resource or connection
+            stuck = (*stuck, *further)
+            actions, after = (actions, after) if failure.nodes else ((), before)
         if not quorate and external.fences_itself(self.evidence):
             left = [node for node in self.evidence.nodes if node not in failure.nodes]
             actions, after = (*actions, *(Action("self-fence", "", node) for node in left)), after.without(left)
-        survivors = after.without(failure.nodes)
-        ignored = [id_ for id_ in failing if quorate and not is_handled(id_, actions)]
+        survivors = after.without(self._with_guests({*failure.nodes, *stuck}, after))
+        ignored = [id_ for id_ in failing if quorate and not further and not self._effects.is_handled(id_, actions)]
+        survivors = survivors.without([name for name, id_ in self._guests.items() if id_ in (*unnoticed, *ignored)])
         effects = self._effects.of(failure, before, survivors, actions, (*unnoticed, *ignored))
-        return Prediction(failure, actions, effects, quorate, stuck, tuple(unnoticed), survivors, tuple(ignored))
+        unsafe = any(
+            self._fencer.is_unsafe(node, failure.nodes | failure.outside) for node in {*stuck} - failure.unfenceable
+        )
+        return Prediction(
+            failure, actions, effects, quorate, stuck, tuple(unnoticed), survivors, tuple(ignored), unsafe
+        )
+
+    def _with_guests(self, nodes: set[str], running: Running) -> set[str]:
+        """The nodes, and the guest nodes on them."""
+        return nodes | {name for name, id_ in self._guests.items() if nodes.issuperset(running.on.get(id_, ()))}
 
     def cib(self) -> Element:
         """A copy of the CIB in the state from which predictions start. Raises Unpredictable."""
@@ -204,20 +227,19 @@ class Scheduler:
         """The CIB and the placement after the cluster's reaction to lost nodes. Raises Unpredictable."""
         failure = Failure("", nodes=frozenset(nodes))
         quorate = is_quorate(self.evidence, failure.nodes)
-        lost = sorted(failure.nodes - {*self._stuck(failure, quorate)})
-        key = quorate, tuple(lost)
+        stuck = self._stuck(failure, failure.nodes, quorate)
+        key = quorate, tuple(sorted(failure.nodes - {*stuck}))
         if key not in self._without:
-            self._without[key] = self._simulation.settle(self._start().document, lost, quorate=quorate)[1:]
+            failing = {id_: self._injections(id_, self.healthy()) for id_ in key[1] if id_ in self._remotes}
+            self._settled_slowly(failure, [node for node in key[1] if node not in failing], failing, quorate)
         after, document = self._without[key]
         return etree.parse(document).getroot(), after.without(failure.nodes)
 
     def react(self, name: str, changed: Element, before: Running) -> Prediction:
         """Predicts what the cluster does when its CIB has been changed. All nodes are members. Raises Unpredictable."""
         actions, after, _ = self._simulation.settle(self._simulation.write(changed))
-        live = {action.resource for action in actions if action.what == "migrate_to"}
-        stopping = tuple(action for action in actions if action.resource not in live)
         change = Failure(name)
-        effects = self._effects.of(change, before, after, stopping)
+        effects = self._effects.of(change, before, after, actions)
         return Prediction(change, actions, effects, quorate=True, after=after)
 
     def decide(self, cib: Element) -> Element:
@@ -228,20 +250,15 @@ class Scheduler:
         """Whether `parts` applies to this cluster. Raises Unpredictable."""
         return self._start().questions is not None
 
-    def _stuck(self, failure: Failure, quorate: bool) -> tuple[str, ...]:
-        """The failed nodes that need fencing, but that no device can fence."""
+    def _stuck(self, failure: Failure, nodes: Iterable[str], quorate: bool) -> tuple[str, ...]:
+        """Those of the nodes that need fencing, but that no device can fence."""
         if not fencing_enabled(self.pacemaker) or not (quorate or ignores_quorum(self.pacemaker)):
             return ()
         return tuple(
             node
-            for node in sorted(failure.nodes)
-            if node in failure.unfenceable or not self._can_fence(node, failure.outside)
+            for node in sorted(nodes)
+            if node in failure.unfenceable or not self._fencer.of(node, failure.nodes | failure.outside).works
         )
-
-    def _can_fence(self, node: str, lost: frozenset[str]) -> bool:
-        if (node, lost) not in self._fencible:
-            self._fencible[node, lost] = external.can_fence(self.evidence, self.pacemaker, node, lost)
-        return self._fencible[node, lost]
 
     def _injections(self, id_: str, running: Running) -> list[str]:
         """The failure of a resource's most important instance: the promoted one, or the one that others depend on."""
@@ -250,7 +267,11 @@ class Scheduler:
         if monitor is None or not nodes:
             return []
         beside = [node for node in self._nodes_of_colocated(id_, running) if node in nodes]
-        return [f"{id_}_monitor_{round(monitor.interval * 1000)}@{next(iter([*beside, *nodes]))}=7"]
+        node = (*beside, *nodes)[0]
+        if id_ in self.pacemaker.containers:
+            replicas = (f"{id_}-{number}" for number in range(self.pacemaker.instances(id_)))
+            id_ = next(each for each in replicas if node in running.on.get(each, ()))
+        return [f"{id_}_monitor_{round(monitor.interval * 1000)}@{node}=7"]
 
     def _nodes_of_colocated(self, id_: str, running: Running) -> list[str]:
         """The nodes with resources that must run together with this one."""
@@ -268,18 +289,25 @@ class Scheduler:
     ) -> tuple[tuple[Action, ...], Running]:
         """The actions after a failure, and the new placement. `failing` has the injected results of each resource."""
         healthy = self._start()
-        lost = sorted(failure.nodes - set(stuck))
+        lost = sorted(failure.nodes - {*stuck, *self._remotes})
         if quorate and not (lost or failing or failure.links):
             return (), healthy.running
         if healthy.questions and (quick := healthy.questions.ask(lost, failing, failure.links, quorate=quorate)):
             return quick
+        return self._settled_slowly(failure, lost, failing, quorate)
+
+    def _settled_slowly(
+        self, failure: Failure, lost: Sequence[str], failing: Mapping[str, Sequence[str]], quorate: bool
+    ) -> tuple[tuple[Action, ...], Running]:
+        """The same with the whole CIB, which is kept for the return of the nodes. `lost` are the members to fence."""
+        healthy = self._start()
         document = healthy.document
-        if failure.links:
-            document = self._simulation.write(with_dead_links(healthy.cib, failure.links))
+        if (remotes := failure.nodes & failing.keys()) or failure.links:
+            document = self._simulation.write(with_dead_remotes(with_dead_links(healthy.cib, failure.links), remotes))
         injected = [word for specs in failing.values() for spec in specs for word in ("--op-inject", spec)]
         actions, after, document = self._simulation.settle(document, lost, injected, quorate=quorate)
-        if not (failing or failure.links):
-            self._without[quorate, tuple(lost)] = after, document
+        if not (failure.resources or failure.links):
+            self._without[quorate, tuple(sorted((*lost, *remotes)))] = after, document
         return actions, after
 
     def _start(self) -> _Healthy:
@@ -371,6 +399,6 @@ class _Known:
 
 
 def _monitor_of(pacemaker: Pacemaker, id_: str, promoted: bool) -> Operation | None:
-    recurring = monitors(pacemaker.primitives[id_])
+    recurring = monitors(pacemaker.primitives.get(id_) or pacemaker.containers[pacemaker.without_replica(id_)])
     fitting = [each for each in recurring if (each.role.lower() in PROMOTED) is promoted]
     return min(fitting, key=lambda each: each.interval, default=None)

@@ -8,6 +8,7 @@ from lxml import etree
 
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import Operation, Primitive, is_true, value
+from quorate.proof.lint.fence_devices import watchdog_fencing_active
 from quorate.proof.lint.resources import PROMOTED, monitors
 from quorate.proof.scheduler.coordinator import elect
 from quorate.proof.scheduler.transition import enter
@@ -21,6 +22,8 @@ THRESHOLD = "migration-threshold"
 FAILURES = "fail-count-"
 PROMOTION = "master-"
 """The start of the attributes with promotion scores."""
+DEAD_REMOTE = "quorate-dead-"
+"""The start of the ID of the constraint that keeps a remote node away."""
 _NEWER = re.compile(r"pacemaker-(3\.\d{2,}|[4-9]\.\d+)")
 
 Element = etree._Element
@@ -39,7 +42,10 @@ def configured(evidence: Evidence, pacemaker: Pacemaker) -> tuple[Element, dict[
     cib.set("crm_feature_set", FEATURES)
     cib.set("have-quorum", "1")
     _drop_unresolved(cib, pacemaker)
-    _without_probes(cib)
+    # No resource runs unknown to the cluster, and probes of 100 resources on 16 nodes would take minutes.
+    _set_property(cib, "enable-startup-probes", "false")
+    if watchdog_fencing_active(pacemaker):
+        _set_property(cib, "have-watchdog", "true")  # as the cluster does when it starts
     for name in ("admin_epoch", "epoch", "num_updates"):
         cib.set(name, cib.get(name) or "0")
     nodes = cib.find("configuration/nodes")
@@ -77,14 +83,13 @@ def with_healthy_status(evidence: Evidence, pacemaker: Pacemaker) -> Element:
         }
         _add_state(status, state, observed.get(name, {}) | attributes)
     elect(cib)
-    for name in _bundled_nodes(pacemaker):
+    for name in dict.fromkeys((*pacemaker.remotes, *pacemaker.guests())):
         _add_state(status, {"id": name, "uname": name, "remote_node": "true", "in_ccm": "true"}, attributes)
     return cib
 
 
-def _without_probes(cib: Element) -> None:
-    """Disables probes: no resource runs yet, and probes of 100 resources on 16 nodes would take minutes."""
-    for written in cib.findall("configuration/crm_config//nvpair[@name='enable-startup-probes']"):
+def _set_property(cib: Element, name: str, text: str) -> None:
+    for written in cib.findall(f"configuration/crm_config//nvpair[@name='{name}']"):
         holder = written.getparent()
         assert holder is not None
         holder.remove(written)
@@ -94,7 +99,7 @@ def _without_probes(cib: Element) -> None:
         if section is None:
             return
         properties = etree.SubElement(section, "cluster_property_set", {"id": "cib-bootstrap-options"})
-    pair = {"id": "quorate-no-probes", "name": "enable-startup-probes", "value": "false"}
+    pair = {"id": f"quorate-assumed-{name}", "name": name, "value": text}
     etree.SubElement(properties, "nvpair", pair)
 
 
@@ -107,14 +112,6 @@ def _add_state(status: Element, state: Mapping[str, str], attributes: Mapping[st
         pair = {"id": f"status-{state['id']}-{len(pairs)}", "name": attribute, "value": text}
         etree.SubElement(pairs, "nvpair", pair)
     etree.SubElement(etree.SubElement(node_state, "lrm", {"id": state["id"]}), "lrm_resources")
-
-
-def _bundled_nodes(pacemaker: Pacemaker) -> Iterator[str]:
-    """The guest nodes that promotable bundles create: `galera-bundle-0`, and so on."""
-    for holder in pacemaker.holders.values():
-        if holder.kind == "bundle" and holder.promotable and holder.children:
-            replicas = holder.attributes.get("replicas") or holder.attributes.get("promoted-max") or "1"
-            yield from (f"{holder.id}-{number}" for number in range(int(replicas) if replicas.isdigit() else 1))
 
 
 def _drop_unresolved(cib: Element, pacemaker: Pacemaker) -> None:
@@ -240,6 +237,19 @@ def with_dead_links(cib: Element, links: Collection[tuple[str, str]]) -> Element
                 pairs.remove(recorded)
             words = {"id": f"{pairs.get('id')}-{PREFIX}{network}", "name": PREFIX + network, "value": DEAD}
             etree.SubElement(pairs, "nvpair", words)
+    return cib
+
+
+def with_dead_remotes(cib: Element, remotes: Collection[str]) -> Element:
+    """The CIB in which no member can connect to these remote nodes."""
+    cib = copy.deepcopy(cib)
+    for constraints in cib.iterfind("configuration/constraints"):
+        for name in remotes:
+            ban = etree.SubElement(constraints, "rsc_location", {"id": DEAD_REMOTE + name, "rsc": name})
+            rule = etree.SubElement(ban, "rule", {"id": f"quorate-rule-{name}", "score": "-INFINITY"})
+            etree.SubElement(
+                rule, "expression", {"id": f"quorate-any-{name}", "attribute": "#uname", "operation": "defined"}
+            )
     return cib
 
 

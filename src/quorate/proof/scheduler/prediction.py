@@ -59,6 +59,13 @@ class Prediction:
     after: Running = field(default_factory=Running)
     ignored: tuple[str, ...] = ()
     """Resources that Pacemaker leaves failed: because of `on-fail`, or because it doesn't manage them."""
+    unsafe: bool = False
+    """Whether Pacemaker doesn't wait for `stuck`, as a device reports success without cutting them off."""
+
+    @property
+    def without_fencing(self) -> str:
+        """What follows for a node in `stuck`."""
+        return "no recovery is safe" if self.unsafe else "Pacemaker waits for it"
 
     @property
     def worst(self) -> Effect:

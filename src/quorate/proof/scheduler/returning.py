@@ -13,7 +13,7 @@ from dataclasses import dataclass
 
 from lxml import etree
 
-from quorate.proof.evidence.pacemaker import is_true
+from quorate.proof.evidence.pacemaker import FOREVER, Colocation, is_true
 from quorate.proof.scheduler.changes import with_returned
 from quorate.proof.scheduler.failures import WORKERS, Prediction, Running, Scheduler, Unpredictable
 from quorate.proof.scheduler.healthy import attributes_of
@@ -23,6 +23,7 @@ from quorate.proof.scheduler.transition import primitive_of
 
 _INTERRUPTING = frozenset({"stop", "move", "restart", "recover", "demote", "re-promote"})
 """The scheduler's words for changes that stop or demote a running resource. A live migration isn't one."""
+_ROLES = {"promoted": 2, "master": 2, "unpromoted": 1, "slave": 1}
 
 Element = etree._Element
 Histories = Mapping[str, Mapping[str, list[Element]]]
@@ -35,11 +36,13 @@ class Return:
 
     node: str
     moved: tuple[str, ...] = ()
-    """Services that stop on a healthy node, to run on another one."""
+    """Services that stop on a healthy node, to run on another one, unless a colocation intends that."""
     restarted: tuple[str, ...] = ()
     """Services whose healthy instances all stop, and start again or not."""
     unknown: str = ""
     """Why there is no prediction."""
+    together: tuple[Colocation, ...] = ()
+    """Colocations that kept two resources apart before the failure, and don't after the return."""
 
 
 def returns(scheduler: Scheduler, predictions: Iterable[Prediction]) -> tuple[Return, ...]:
@@ -132,20 +135,49 @@ class _Returning:
 
     def _judged(self, node: str, after: Running, answer: Element) -> Return:
         changes: dict[str, dict[str, str]] = {}  # by primitive and node
+        moving = set()
         for each in answer.iterfind("actions/rsc_action"):
+            id_ = self._pacemaker.without_replica(primitive_of(str(each.get("resource"))))
+            if each.get("action") in ("move", "migrate", "demote"):
+                moving.add(id_)
             if each.get("action") in _INTERRUPTING and each.get("blocked") != "true":
                 where = str(each.get("source") or each.get("node"))
-                changes.setdefault(primitive_of(str(each.get("resource"))), {})[where] = str(each.get("action"))
+                changes.setdefault(id_, {})[where] = str(each.get("action"))
+        broken = [
+            each
+            for each in self._pacemaker.colocations
+            if 0 < abs(each.score) < FOREVER and self._holds(each, self._before) and not self._holds(each, after)
+        ]
+        members = self._pacemaker.members_of
+        intended = {id_ for each in broken for id_ in members(each.resource)}
+        together = tuple(
+            each
+            for each in broken
+            if each.score < 0 and moving.isdisjoint(members(each.resource) + members(each.other))
+        )
         moved: list[str] = []
         restarted: list[str] = []
         for service in self._scheduler.services:
             for id_ in service.primitives:
                 active = after.promoted.get(id_) or after.on.get(id_, ())
                 if active and changes.get(id_, {}).keys() >= {*active}:
-                    moves = changes[id_][active[0]] in ("move", "demote")
-                    (moved if moves else restarted).append(service.name)
+                    if changes[id_][active[0]] not in ("move", "demote"):
+                        restarted.append(service.name)
+                    elif intended.isdisjoint(service.primitives):
+                        moved.append(service.name)
                     break
-        return Return(node, tuple(moved), tuple(restarted))
+        return Return(node, tuple(moved), tuple(restarted), together=together)
+
+    def _holds(self, colocation: Colocation, running: Running) -> bool:
+        """Whether two resources are together, or apart, as a colocation prefers."""
+
+        def nodes(resource: str, role: str) -> set[str]:
+            wanted = _ROLES.get(role.lower())
+            places = ((id_, node) for id_ in self._pacemaker.members_of(resource) for node in running.on.get(id_, ()))
+            return {node for id_, node in places if wanted in (None, _role(running, id_, node))}
+
+        shared = nodes(colocation.resource, colocation.role) & nodes(colocation.other, colocation.other_role)
+        return bool(shared) == (colocation.score > 0)
 
 
 def _role(running: Running, id_: str, node: str) -> int:

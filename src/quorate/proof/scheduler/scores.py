@@ -77,7 +77,11 @@ class Scores:
             holder = constraint.getparent()
             if holder is not None and constraint.get("id") not in kept:
                 holder.remove(constraint)
-        return dict(_scores(self._simulation.decide(self._simulation.write(cib), "--show-scores"), "node_weight"))
+        return dict(
+            _scores(
+                self._pacemaker, self._simulation.decide(self._simulation.write(cib), "--show-scores"), "node_weight"
+            )
+        )
 
     def _recorded(self) -> Element:
         cib = copy.deepcopy(self._pacemaker.document)
@@ -108,8 +112,8 @@ class Scores:
                 str(node.get("name")): {str(name): str(text) for name, text in node.items()}
                 for node in answer.iterfind("cluster_status/nodes/node")
             },
-            dict(_scores(answer, "node_weight")),
-            dict(_scores(answer, "promotion_score")),
+            dict(_scores(self._pacemaker, answer, "node_weight")),
+            dict(_scores(self._pacemaker, answer, "promotion_score")),
             tuple(answer.iterfind("actions/rsc_action")),
         )
 
@@ -121,7 +125,7 @@ def _with_words(state: Element) -> None:
             state.set(name, yes if int(text) else no)
 
 
-def _scores(answer: Element, kind: str) -> Iterator[tuple[tuple[str, str], float]]:
+def _scores(pacemaker: Pacemaker, answer: Element, kind: str) -> Iterator[tuple[tuple[str, str], float]]:
     """The last score of each resource and node: the scheduler prints one at each step of its decision.
 
     After an instance of a clone has its node, that node is closed to the others. So the best instance counts.
@@ -132,6 +136,6 @@ def _scores(answer: Element, kind: str) -> Iterator[tuple[tuple[str, str], float
     }
     best: dict[tuple[str, str], float] = {}
     for (instance, node), value in last.items():
-        key = primitive_of(instance), node
+        key = pacemaker.without_replica(primitive_of(instance)), node
         best[key] = max(value, best.get(key, -FOREVER))
     yield from best.items()

@@ -306,4 +306,9 @@ def placement(answer: Element, status: str) -> Running:
             on.setdefault(id_, []).extend(nodes)
             if resource.get("role") in ("Promoted", "Master"):
                 promoted.setdefault(id_, []).extend(nodes)
+    for bundle in answer.iterfind(f"{status}/resources/bundle"):  # see `Pacemaker.containers`
+        id_ = f"{bundle.get('id')}-{bundle.get('type')}"
+        on.setdefault(
+            id_, [node for each in bundle.iterfind("replica") for node in on.get(f"{id_}-{each.get('id')}", ())]
+        )
     return Running({id_: tuple(each) for id_, each in on.items()}, {id_: tuple(each) for id_, each in promoted.items()})

@@ -128,6 +128,10 @@ def _record(action: Element, states: dict[str, Element], status: Element) -> Non
             _unfence(action, _state_of(action, states, status))
         else:
             _fence(states, str(action.get("on_node")))
+    elif action.tag == "pseudo_event" and operation == FENCE:  # a guest node starts again without resources
+        state = states.get(str(action.get("on_node")))
+        for histories in () if state is None else state.iterfind("lrm/lrm_resources"):
+            histories.clear()
     elif action.tag == "rsc_op" and operation in ORDINARY and resource is not None:
         _enter(action, resource, _state_of(action, states, status))
 

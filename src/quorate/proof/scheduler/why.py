@@ -11,7 +11,7 @@ from quorate.errors import InputError
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.history import fail_counts, failures
 from quorate.proof.evidence.pacemaker import FOREVER, is_true, score
-from quorate.proof.lint.fencing import fencing_enabled
+from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.quorum import ignores_quorum
 from quorate.proof.lint.resources import PROMOTED
 from quorate.proof.scheduler.program import find
@@ -109,7 +109,8 @@ class _Explanation:
 
     def _planned(self) -> Iterator[str]:
         for action in self.decision.planned:
-            if primitive_of(str(action.get("resource"))) != self.id or action.get("blocked") == "true":
+            id_ = self.pacemaker.without_replica(primitive_of(str(action.get("resource"))))
+            if id_ != self.id or action.get("blocked") == "true":
                 continue
             source, target = (action.get(name) for name in ("source", "dest"))
             one = action.get("node") or target or source

@@ -3,6 +3,7 @@
 from ..known import Change
 from . import (
     addresses,
+    agents,
     certificates,
     constraints,
     corosync,
@@ -23,6 +24,7 @@ from . import (
 
 MODULES = (
     addresses,
+    agents,
     certificates,
     constraints,
     corosync,
@@ -50,6 +52,7 @@ COMPANIONS = {
     "corosync-combination-refused": {"node-without-name"},
     "node-without-name": {"corosync-combination-refused"},
     "node-without-fencing": {"fenced-by-itself"},  # the device now belongs to another node, and may run there
+    "fence-level-unknown-device": {"node-without-fencing"},
     "members-differ": {"node-without-fencing"},
     "start-failure-loops": {"endless-restarts", "failure-timeout-short"},
     "order-not-after-promotion": {"colocation-without-order"},

@@ -7,6 +7,11 @@ from .planting import location, without
 
 MISTAKES: list[tuple[str, str, Change | list[Change]]] = [
     (
+        "role-never-applies",
+        "three",
+        more("constraints", '<rsc_location id="x" rsc="database-address" role="Promoted" node="ctl1" score="1"/>'),
+    ),
+    (
         "constraint-unresolved",
         "three",
         more("constraints", '<rsc_order id="o" first="database-mariadb" then="nothing"/>'),

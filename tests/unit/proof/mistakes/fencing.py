@@ -9,7 +9,8 @@ MISTAKES: list[tuple[str, str, Change | list[Change]]] = [
     ("fencing-off", "three", cib('name="stonith-enabled" value="true"', 'name="stonith-enabled" value="false"')),
     ("fencing-off", "three", cib('name="stonith-enabled" value="true"', 'name="fencing-enabled" value="false"')),
     ("node-without-fencing", "three", cib('name="pcmk_host_list" value="ctl1"', 'name="pcmk_host_list" value="ctl2"')),
-    ("fence-for-show", "three", more("resources", '<primitive id="x" class="stonith" type="external/ssh"/>')),
+    ("fence-for-show", "three", more("resources", '<primitive id="x" class="stonith" type="fence_dummy"/>')),
+    ("unfencing-impossible", "three", more("resources", '<primitive id="x" class="stonith" type="fence_scsi"/>')),
     ("fence-targets-unclear", "three", cib('name="pcmk_host_list" value="ctl1"', 'name="nothing" value="ctl1"')),
     (
         "fence-unknown-node",

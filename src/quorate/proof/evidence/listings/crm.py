@@ -131,7 +131,11 @@ class _Reader:
             if keyword == "op":
                 head, *sets = split(rest, "op_params", "op_meta")
                 name = matched(r"[\w-]+", head[0].text if head else "")[0]
-                operations.append(operation := builder.operation(line, {"name": name, **options(head[1:])}))
+                given = {"name": name}
+                for word in head[1:]:
+                    with self.cib.attempt(word.line):
+                        given |= options([word])
+                operations.append(operation := builder.operation(line, given))
                 self._clauses(operation, sets)
         else:
             head, *mappings = split(rest, "port-mapping" if keyword == "network" else "storage-mapping")
