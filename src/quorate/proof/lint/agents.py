@@ -37,8 +37,8 @@ def _is_promotable(pacemaker: Pacemaker, id_: str) -> bool:
 def resources_follow_what_they_need(pacemaker: Pacemaker, _: Evidence) -> Found:
     """A resource starts after the resources that its agent needs, and on their node.
 
-    Examples are a file system and its volume group, an NFS export and its file system, or GFS2 and DLM. Without
-    constraints the start fails, or the resource uses an empty mount point. A stop in the wrong order leads to fencing.
+    Without constraints the start fails, or the resource uses an empty mount point. A stop in the wrong order fails too,
+    and leads to fencing.
 
     Fix: Put the resources into one group in this order, or add an order and a colocation constraint.
     """
