@@ -9,6 +9,7 @@ import pytest
 from quorate.drill.server.first import HOST
 from quorate.lab import Lab
 
+from . import test_key_manager
 from .conftest import Site, await_that
 from .test_ceph_cloud import first
 from .test_kernel_cloud import _written
@@ -95,8 +96,9 @@ def test_servers_and_volumes_are_safe_in_a_restore_of_everything(reference: Site
 
 
 @pytest.mark.long
+@pytest.mark.timeout(3600)
 def test_a_server_outlives_all_controllers(reference: Site, tmp_path: Path) -> None:
-    before = first(reference)
+    before, encrypted = first(reference), test_key_manager.create(reference)
     process = ("pgrep", "--full", f"qemu-system.*{before['id']}")
     qemu = reference.on(before[HOST], *process)
     reference.quorate("backup", "--to", str(tmp_path))
@@ -112,4 +114,5 @@ def test_a_server_outlives_all_controllers(reference: Site, tmp_path: Path) -> N
     reference.await_ready()
     openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
     assert first(reference)[HOST] != before[HOST]
+    test_key_manager.assert_attaches(reference, encrypted)
     reference.quorate("verify", "--only", "test_create_server.ServersTestJSON.*smoke")
