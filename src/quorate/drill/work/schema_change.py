@@ -8,12 +8,13 @@ from quorate.steps.data.databases import CLIENT
 
 SECONDS = 6.0
 """Processor time of the change on one server. MariaDB allows no function that sleeps in a column."""
-SAMPLE, SAMPLES = 10, 8
-"""Rows of one measurement, and their number. After a single slow one, the change would end before the fault."""
+SAMPLE_ROWS = 10
+MEASUREMENTS = 8
+"""The fastest one counts. With the result of a slow one, the change would end before the fault."""
 COLUMN = "CRC32(SHA2(REPEAT(LPAD(n, 8, '0'), 250000), 512))"
 MEASURE = f"""
 SET @began = SYSDATE(6);
-SELECT SUM({COLUMN}) INTO @sum FROM (SELECT seq AS n FROM mysql.seq_1_to_{SAMPLE}) AS sample;
+SELECT SUM({COLUMN}) INTO @sum FROM (SELECT seq AS n FROM mysql.seq_1_to_{SAMPLE_ROWS}) AS sample;
 SELECT TIMESTAMPDIFF(MICROSECOND, @began, SYSDATE(6)) / 1e6;
 """  # noqa: S608  constants only
 CHANGE = f"ALTER TABLE {TABLE} ADD slow BIGINT AS ({COLUMN}) STORED"
@@ -27,8 +28,8 @@ class SchemaChange(Work):
 
     async def begin(self) -> None:
         """See `Work`."""
-        fastest = min(map(float, (await self.sql(MEASURE * SAMPLES, self.active)).split()))
-        self.rows = math.ceil(SECONDS * SAMPLE / fastest)
+        fastest = min(map(float, (await self.sql(MEASURE * MEASUREMENTS, self.active)).split()))
+        self.rows = math.ceil(SECONDS * SAMPLE_ROWS / fastest)
         await self.fill(self.rows)
         host = await self.drill.hosts.host(self.active)
         await host.run("systemd-run", "--quiet", "--collect", "--", *CLIENT, "--execute", CHANGE)

@@ -16,8 +16,8 @@ a server that hangs delays no answer. A killed server closes the connection, whi
 A server may leave its cluster and continue to run, for example after an incomplete transfer. Galera connects it again
 only when it restarts. So this program ends it, and Pacemaker starts it.
 
-It also ends a server that waits for its majority in vain. A member that has stopped gracefully meanwhile can't join
-it again, and waits for its position instead. A server without a majority commits nothing, so its end loses no write.
+It also ends a server that can't regain its majority. After a graceful stop, a member can't rejoin that server,
+and waits for its position instead. A server without a majority commits nothing, so its end loses no write.
 
 While no server runs, the body has what `galera.start` has noted: how recent the node's data is.
 """
@@ -52,7 +52,7 @@ IP_FREEBIND = 15
 LEFT_AFTER = 10
 """Seconds without a connection to the cluster after which a server needs a restart."""
 STRANDED_AFTER = 10
-"""Seconds for which `is_stranded` must hold. Killed members need less to restore the majority."""
+"""Seconds for which `is_stranded` must hold. In this time, killed members may still restore the majority."""
 LEAVING = "/run/quorate-galera-leaving"
 """The resource agent creates this file while it stops the server."""
 DONOR, SYNCED = "2", "4"

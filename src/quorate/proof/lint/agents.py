@@ -126,7 +126,8 @@ def clients_arrive_after_the_exports(pacemaker: Pacemaker, _: Evidence) -> Found
     If the address starts first, it also stops last. During a failover, clients then get stale file handles or I/O
     errors instead of a delay.
 
-    Fix: Start the address after the exports. If the server must bind to it, block the port meanwhile with `portblock`.
+    Fix: Start the address after the exports. If the server must bind to it, block the port with `portblock` until
+    the exports have started.
     """
     relations, addresses = Relations(pacemaker), _providers(pacemaker).get(ADDRESS, set())
     for id_, primitive in pacemaker.primitives.items():

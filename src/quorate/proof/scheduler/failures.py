@@ -74,7 +74,7 @@ class Scheduler:
     def __init__(
         self, evidence: Evidence, services: Iterable[Service], program: str | None = None, *, quick: bool = True
     ) -> None:
-        """`quick`: apply ordinary transitions here. The result is the same without it, but takes longer."""
+        """`quick`: apply ordinary transitions here. crm_simulate is slower, and keeps a fenced guest's history."""
         if evidence.pacemaker is None:
             raise Unpredictable("a prediction needs a CIB", todo="Pass one with `--cib`.")
         self.evidence, self.pacemaker = evidence, evidence.pacemaker
