@@ -14,6 +14,7 @@ nav:
   - Tasks:
       - status.md
       - change.md
+      - endpoints.md
       - compute-nodes.md
       - external-networks.md
       - ceph.md

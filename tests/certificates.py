@@ -1,5 +1,6 @@
 """Certificates for servers of tests."""
 
+import shutil
 import ssl
 from datetime import UTC, datetime
 from ipaddress import IPv4Address
@@ -25,3 +26,11 @@ def of_server(certificate: Path) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(certificate)
     return context
+
+
+def hand_in_public(tls: Path, name: str) -> None:
+    """Gives a site a certificate for this name from another CA, for its public endpoints."""
+    other = tls.parent / "other-ca"
+    Authority(other, {"public": Names((), (name,))}, datetime.now(UTC), "public CA").settle()
+    shutil.copy(other / "public.pem", tls / "public_api.pem")
+    shutil.copy(other / "ca.pem", tls / "public_ca.pem")

@@ -16,6 +16,7 @@ from ruamel.yaml import YAML
 
 from quorate.errors import InputError
 from quorate.services.identity import ADMIN_SECRET
+from quorate.services.openstack import public_url
 from quorate.site import Site
 
 IDENTITY_PORT = 5000
@@ -58,16 +59,16 @@ def content(site: Site) -> bytes:
     """The content of the file, which includes the administrator's password."""
     cloud = {
         "auth": {
-            "auth_url": f"https://{site.cluster.front.ip}:{IDENTITY_PORT}/v3",
+            "auth_url": f"{public_url(IDENTITY_PORT, site.cluster)}/v3",
             "username": "admin",
             "password": site.secrets.read(ADMIN_SECRET).decode(),
             "user_domain_name": "Default",
             "project_name": "admin",
             "project_domain_name": "Default",
         },
-        "region_name": "RegionOne",
+        "region_name": site.cluster.region,
         "identity_api_version": 3,
-        "cacert": str(site.authority.ca),
+        "cacert": str(site.authority.public_ca),
     }
     text = io.BytesIO()
     text.write(f"# Written by `quorate init` and `quorate apply` from {site.path.name}; changes are lost.\n".encode())

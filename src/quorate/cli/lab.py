@@ -162,6 +162,7 @@ def run(
     """Run a command on this machine in the lab's network, for example an OpenStack client."""
     site = Site.open(file)
     site.lab.enter()
+    site.lab.resolve_names()
     try:
         os.execvpe(command[0], command, {**os.environ, **clouds.environment(site)})
     except OSError as error:

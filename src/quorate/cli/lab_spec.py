@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
-from quorate.cluster.model import Cluster, Host, Services
+from quorate.cluster.model import SSH_USER, Cluster, Host, Network, Services
 from quorate.design.model import Design, HostDesign
 from quorate.errors import InputError
 from quorate.lab import (
@@ -56,27 +56,31 @@ def _needs_kernels(design: Design) -> str:
 
 def spec_of(site: Site, *, bare: bool = False, nodes: Nodes = Nodes.KERNELS) -> LabSpec:
     """The lab for a site: machines, networks and packages from its cluster file."""
-    cluster, packages = site.cluster, _packages(site.design.hosts)
+    cluster = site.cluster
     bmcs = IPv4Network((next(iter(cluster.nodes.values())).bmc.ipmi, 24), strict=False)
     return LabSpec(
         name=cluster.name,
         machines=(*_controllers(site), *_compute_nodes(site, bmcs, bare=bare)),
         networks=(
-            *(
-                NetworkSpec(name=network.name, client=_client_address(cluster, site.design, network.name))
-                for network in cluster.networks.values()
-            ),
+            *(_network(cluster, site.design, network) for network in cluster.networks.values()),
             *_provider_networks(cluster),
         ),
         bmc_network=NetworkSpec(name="bmc", client=IPv4Interface((bmcs[-2], bmcs.prefixlen))),
-        packages=() if bare else packages,
-        offline=packages if bare else (),
+        **dict(_software(cluster, site.design.hosts, bare=bare)),
         memory=_memory(cluster.services),
         # The label's partition table and LVM's own take less than that; the file is sparse.
         data_bytes=sum(volume.size for volume in site.design.volumes) + (1 << 30),
         nodes=nodes,
         ceph=_ceph(site),
+        user=None if cluster.ssh_user == SSH_USER else cluster.ssh_user,
+        names={cluster.internal_name: cluster.front.ip} if cluster.internal_name else {},
+        public_names={cluster.public_name: (cluster.public_front or cluster.front).ip} if cluster.public_name else {},
     )
+
+
+def _software(cluster: Cluster, hosts: Mapping[str, HostDesign], *, bare: bool) -> SoftwareSpec:
+    packages, first = _packages(hosts), () if cluster.ssh_user == SSH_USER else ("sudo",)
+    return SoftwareSpec(packages=first, offline=packages) if bare else SoftwareSpec(packages=(*first, *packages))
 
 
 def _packages(hosts: Mapping[str, HostDesign]) -> tuple[str, ...]:
@@ -92,8 +96,7 @@ def _controllers(site: Site) -> Iterator[MachineSpec]:
 
 def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[MachineSpec]:
     """They have an image of their own. Their BMCs get free addresses, because the cluster doesn't use them."""
-    packages = _packages(site.design.compute_hosts)
-    software = SoftwareSpec(packages=() if bare else packages, offline=packages if bare else ())
+    software = _software(site.cluster, site.design.compute_hosts, bare=bare)
     taken = {node.bmc.ipmi for node in site.cluster.nodes.values()}
     free = (address for address in map(bmcs.__getitem__, range(127, 0, -1)) if address not in taken)
     for node, address in zip(site.cluster.compute_nodes.values(), free, strict=False):
@@ -126,17 +129,20 @@ def _memory(services: Services) -> str:
     return f"{max(SERVICES[name].lab_gibibytes(services) for name in services.declared())}G"
 
 
-def _client_address(cluster: Cluster, design: Design, network: str) -> IPv4Interface:
-    """The address of the operator and the clients on a network: the highest free one."""
-    cidr = cluster.networks[network].cidr
-    taken = _taken(cluster, design, network) | {*(cluster.ceph.monitors if cluster.ceph else ())}
-    free = next(address for address in reversed(list(cidr.hosts())) if address not in taken)
-    return IPv4Interface((free, cidr.prefixlen))
+def _network(cluster: Cluster, design: Design, network: Network) -> NetworkSpec:
+    """A network. The operator and the clients have the highest free address in each of its ranges."""
+    taken = _taken(cluster, design, network.name) | {*(cluster.ceph.monitors if cluster.ceph else ())}
+    client, *subnets = (
+        IPv4Interface((next(cidr[-n] for n in range(2, cidr.num_addresses) if cidr[-n] not in taken), cidr.prefixlen))
+        for cidr in (network.cidr, *network.subnets)
+    )
+    return NetworkSpec(name=network.name, client=client, mtu=network.mtu, subnets=tuple(subnets))
 
 
 def _taken(cluster: Cluster, design: Design, network: str) -> set[IPv4Address]:
     """The addresses of the hosts on a network, and those of the services."""
     taken = {host.address_on(network) for host in cluster.all_hosts.values() if network in host.links}
+    taken |= {each.vip.ip for each in cluster.networks.values() if each.vip}
     return taken | {service.address for service in design.services.values()}
 
 
@@ -169,7 +175,7 @@ def _monitors(site: Site) -> Iterator[MonitorSpec]:
                 f"the lab's Ceph can't have the monitor {address}: it is "
                 + ("an address of the cluster" if network else "on no network of the cluster file"),
                 where=str(site.path),
-                means="The lab has no routers, and runs Ceph beside the nodes.",
+                means="The lab runs Ceph beside the nodes.",
                 todo="Copy the file, write free addresses of one of its networks under `monitors`, and use the copy.",
             )
         yield MonitorSpec(network=network.name, address=IPv4Interface((address, network.cidr.prefixlen)))

@@ -69,7 +69,7 @@ def verify(
     shown = Silent() if output is Format.JSON else progress()
     with locked(site, "verify.lock", "`quorate verify`"):
         with shown.phase("Select Tempest's tests"):
-            run = Run(site, Workers(tempest.python(), _empty_folder(site), site.authority.ca), shown)
+            run = Run(site, Workers(tempest.python(), _empty_folder(site), site.authority.public_ca), shown)
             tests, run.results = selection.select(run.workers.tests(), patterns, full=full)
         if list_:
             print(*(test.partition("[")[0] for test in tests), sep="\n")
@@ -77,7 +77,7 @@ def verify(
         site.require_bmcs()
         needs_servers = site.cluster.compute_nodes and not all(map(WITHOUT_SERVERS.match, tests))
         system = (image or _guest(shown)) if needs_servers else None
-        site.enter()
+        site.enter().lab.resolve_names()
         try:
             asyncio.run(run.test(tests, system, workers))
         finally:
@@ -110,7 +110,8 @@ class Run:
             try:
                 with connected.phase("Prepare the cloud"):
                     facts = await preparation.prepare(connected, apis, image, first_server.outside(site))
-                settings.write_text(configuration.text(site.cluster, facts, password, authority, self.workers.folder))
+                folder, public_ca = self.workers.folder, self.workers.authority
+                settings.write_text(configuration.text(site.cluster, facts, password, public_ca, folder))
                 await self._run(tests, workers)
             finally:
                 settings.unlink()

@@ -7,6 +7,8 @@ document           parses YAML into plain data, with the position of every key a
 syntax             the line that causes a syntax error
 characters         invisible characters: where they are accepted, and their names
 encoding           decodes text files: UTF-8 or UTF-16, with or without a byte-order mark
+short_forms        expands lists of hosts, groups of compute nodes and PDUs
+ranges             expands ranges such as `cmp[01-30]`
 schema             the keys of the file, as written
 schema_base        the base of all sections: strict types, no unknown keys
 schema_facility    the keys of the sections `facility` and `waivers`
@@ -30,4 +32,5 @@ model              the complete cluster as typed data
 facility           the facility as typed data, with default failure rates and repair times
 writing            writes a cluster as a cluster file, with the origin of every value
 twin               adapts a site's cluster file to the lab
+twin_hosts         selects and adapts its compute nodes
 """

@@ -17,9 +17,12 @@ CONTROL = re.compile("[\0-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]"
 _BETWEEN_VALUES = re.compile(r"""(?:^|[][{}:,"'-]) *([^\t -~])""")
 
 
+_WITH_SETTINGS = ("services", "compute-nodes", "compute-groups")
+
+
 def is_free_text(path: Path) -> bool:
     """Whether a value is the reason of a waiver, or in a service's own settings."""
-    return path[:3:2] in (("waivers", "because"), ("services", "settings"))
+    return path[:3:2] in (("waivers", "because"), *((each, "settings") for each in _WITH_SETTINGS))
 
 
 def invisible(text: str) -> str:

@@ -8,19 +8,21 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from ipaddress import IPv4Address
-from itertools import combinations, product
+from itertools import product
 
 from quorate.cluster.ceph import problems as ceph_problems
 from quorate.cluster.defaults import NETWORKS
 from quorate.cluster.facility_checks import problems as facility_problems
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
-from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Messaging, Network, Use
+from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Messaging, Network, Use, fronts
 from quorate.cluster.provider_network_checks import problems as provider_network_problems
 from quorate.cluster.schema import WrittenCluster
 from quorate.cluster.service_checks import problems as service_problems
+from quorate.cluster.values import is_dns_name
 from quorate.cluster.worked import Worked
 
-_LABEL = re.compile(r"(?!-)[a-z0-9-]{1,63}(?<!-)")
+LONGEST_FQDN = 53
+"""Of a host. With a prefix it is the common name of a certificate, which has at most 64 characters."""
 CERTIFICATES = ("ca", "front")
 """Certificates that are no node's. Each node's certificate is named after the node, so no node can have these names."""
 _RENUMBERED = re.compile(r"/dev/(sd|hd|vd|xvd|nvme|ubd)\w+")
@@ -64,6 +66,7 @@ def problems(file: File) -> Iterator[Problem]:
         _vips_are_reachable,
         _compute_nodes_reach_volumes,
         _front_has_a_network,
+        _fronts_have_two_names,
         _every_node_can_be_fenced,
         _disks_keep_their_names,
     ):
@@ -81,19 +84,27 @@ def _names(file: File) -> Iterator[Problem]:
     named += [(("compute-nodes", name), name, "a compute node", True) for name in cluster.compute_nodes]
     named += [(("networks", name), name, "a network", True) for name in cluster.networks]
     for path, name, what, at_key in named:
-        if not _LABEL.fullmatch(name) or name.isdigit() or name == "localhost":
+        is_host = path[0] in ("nodes", "compute-nodes")
+        if not is_dns_name(name) or ("." in name and (not is_host or len(name) > LONGEST_FQDN)):
             yield Problem(
                 "bad-name",
                 path,
                 f"{quoted(name)} is not a valid name for {what}",
                 "Host names, Pacemaker node names and volume names are made from it.",  # RFC 1123, 2.1
-                "Use lower-case letters, digits and inner `-`: at most 63, not digits alone, not `localhost`.",
+                "Use lower-case letters, digits and inner `-`: at most 63, not digits alone, not `localhost`."
+                + (
+                    f" With its domain, the name can have {LONGEST_FQDN} characters." if is_host and "." in name else ""
+                ),
                 at_key=at_key,
             )
         elif name in CERTIFICATES and path[0] == "nodes":
             what = f"{quoted(name)} is reserved and can't be the name of a node"
             means = f"A node's certificate is named after the node, and `{name}.pem` is another certificate."
             yield Problem("bad-name", path, what, means, "Choose another name.", at_key=True)
+        elif path[0] == "nodes" and "." in name and (short := [each for each in cluster.nodes if "." not in each]):
+            what = f"{quoted(name)} has a domain, and {quoted(short[0])} has none"
+            means, todo = "Brokers with both kinds of names can't connect.", "Name all controllers in the same way."
+            yield Problem("bad-name", path, what, means, todo, at_key=True)
         elif path[0] == "compute-nodes" and name in cluster.nodes:
             what = f"{quoted(name)} is also listed under `nodes`"
             means = "A controller can't run servers: they would take its processors and memory."
@@ -143,15 +154,18 @@ def _lacking(use: Use, file: File) -> Path:
 
 
 def _networks_do_not_overlap(file: File) -> Iterator[Problem]:
-    for one, other in combinations(file.cluster.networks.values(), 2):
-        if one.cidr.overlaps(other.cidr):
+    networks = file.cluster.networks.items()
+    ranges = [(("networks", name, "cidr"), network.cidr) for name, network in networks]
+    ranges += [(("networks", name, "subnets"), each) for name, network in networks for each in network.subnets]
+    for index, (path, cidr) in enumerate(ranges):
+        for earlier, other in [each for each in ranges[:index] if each[1].overlaps(cidr)][:1]:
             yield Problem(
                 "networks-overlap",
-                ("networks", other.name, "cidr"),
-                f"{other.name} ({other.cidr}) overlaps {one.name} ({one.cidr})",
+                path,
+                f"{path[1]} ({cidr}) overlaps {earlier[1]} ({other})",
                 "For an address in both, a host can't tell which link to use.",
                 "Give each network its own address range.",
-                also=(("networks", one.name, "cidr"),),
+                also=(earlier,),
             )
 
 
@@ -206,14 +220,16 @@ def _addresses_fit(file: File) -> Iterator[Problem]:
     for host in _hosts(file):
         if host.network is None:
             continue
-        cidr = host.network.cidr
-        also: tuple[Path, ...] = (("networks", host.network.name, "cidr"),)
+        may_be_routed = host.path[0] == "compute-nodes"
+        cidr = host.network.range_of(host.address) if may_be_routed else host.network.cidr
+        also = tuple(("networks", host.network.name, key) for key in ("cidr", "subnets"))
         if host.address not in cidr:
             yield Problem(
                 "address-outside",
                 host.path,
                 f"{host.address}, the address of {host.owner}, is outside {host.network.name} ({cidr})",
-                todo=f"Write an address from {cidr}.",
+                todo=f"Write an address from {cidr}."
+                + (" For a host behind a router, add its range to the network's `subnets`." if may_be_routed else ""),
                 also=also,
             )
         elif host.address in (cidr.network_address, cidr.broadcast_address):
@@ -281,7 +297,7 @@ def _compute_nodes_reach_volumes(file: File) -> Iterator[Problem]:
 
 
 def _front_has_a_network(file: File) -> Iterator[Problem]:
-    """API services need a network for clients. The front has one address, on the first such network."""
+    """API services need a network for clients. The front has an address on one or two such networks."""
     apis = [name for name, body in file.cluster.services.declared().items() if isinstance(body, Api)]
     networks = file.cluster.networks
     uses = tuple(("networks", name, "uses") for name in networks)
@@ -296,9 +312,19 @@ def _front_has_a_network(file: File) -> Iterator[Problem]:
             at_key=True,
         )
     for network in networks.values():
-        if network.vip and (not apis or network.name != next(iter(carriers), None)):
+        if network.fqdn and not network.vip:
+            path = ("networks", network.name)
+            what, todo = "`fqdn` names an API address, and this network has none", "Write its `vip`, or remove `fqdn`."
+            yield Problem("missing", (*path, "fqdn"), what, todo=todo, also=((*path, "vip"), ("services",), *uses))
+        elif apis and network.uses == {Use.API} and not network.vip:
+            what, todo = f"the APIs have no address on {network.name}", "For a public address, write its `vip`."
+            path = ("networks", network.name)
+            yield Problem("key-unused", path, what, todo=todo, whole=True, at_key=True, severity=Severity.WARNING)
+        elif network.vip and (not apis or network not in fronts(networks.values())):
             why = "no service is reached through it"
-            if apis and carriers:
+            if apis and network.name in carriers:
+                why = "the APIs already have an internal and a public address"
+            elif apis and carriers:
                 why = f"clients reach the services on {carriers[0]}, the first network for api"
             yield Problem(
                 "vip-unused",
@@ -308,6 +334,13 @@ def _front_has_a_network(file: File) -> Iterator[Problem]:
                 also=(("services",), *uses),
                 whole=True,
             )
+
+
+def _fronts_have_two_names(file: File) -> Iterator[Problem]:
+    if (name := file.cluster.internal_name) and name == file.cluster.public_name:
+        path = ("networks", fronts(file.cluster.networks.values())[0].name, "fqdn")
+        what, todo = f"{quoted(name)} is also the public name", "Write another name, or remove this one."
+        yield Problem("same-name", path, what, "Services could get the public address and its certificate.", todo)
 
 
 def _every_node_can_be_fenced(file: File) -> Iterator[Problem]:

@@ -35,6 +35,7 @@ from quorate.cluster.model import (
     SingleThreadedApi,
     Store,
     Use,
+    fronts,
 )
 from quorate.cluster.provider_networks import work_out_network
 from quorate.cluster.schema import (
@@ -46,6 +47,7 @@ from quorate.cluster.schema import (
     WrittenBmc,
     WrittenCluster,
     WrittenCompute,
+    WrittenComputeNode,
     WrittenDatabase,
     WrittenHost,
     WrittenImage,
@@ -126,9 +128,11 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
     cluster = Cluster(
         name=name,
         nodes={
-            name: _node(worked, index, name, node, networks, taken) for index, (name, node) in enumerate(nodes.items())
+            name: _node(worked, index, name, node, _of_controller(name, node, networks, services), taken)
+            for index, (name, node) in enumerate(nodes.items())
         },
         networks=networks,
+        **worked.given((), written, "region", "ssh_user"),
         token=worked.choose(("token",), written.token, TOKEN, "longer than a busy node stalls"),
         disk_timeout=_disk_timeout(worked, written.disk_timeout, objectives.values()),
         services=services,
@@ -185,8 +189,31 @@ def _networks(worked: Worked, written: dict[str, WrittenNetwork] | None, *, with
         interface = IPv4Interface(f"{vip}/{cidr.prefixlen}") if vip else None
         link = worked.choose((*path, "link"), body.link, "ethernet", "the usual type")
         gateway = _need(worked, (*path, "gateway"), body.gateway)
-        networks[name] = Network(name=name, cidr=cidr, uses=uses, vip=interface, link=link, gateway=gateway)
+        given = worked.given(path, body, "fqdn", "mtu", "subnets")
+        networks[name] = Network(name=name, cidr=cidr, uses=uses, vip=interface, link=link, gateway=gateway, **given)
     return networks
+
+
+def _of_controller(
+    name: str, written: WrittenHost, networks: dict[str, Network], services: Services
+) -> dict[str, Network]:
+    """The networks of a controller: all but those between compute nodes. With a provider network it needs tunnels."""
+    providers = services.network.provider_networks.values() if services.network else ()
+    needless = {Use.MIGRATION} if any(name in each.on for each in providers) else {Use.MIGRATION, Use.TUNNEL}
+    floating = [vip.ip for each in services.declared().values() if (vip := getattr(each, "vip", None))]
+    return {
+        key: each
+        for key, each in networks.items()
+        if key in written.links or not each.uses or each.uses - needless or any(ip in each.cidr for ip in floating)
+    }
+
+
+def _has_compute_nodes(network: Network, networks: Iterable[Network]) -> bool:
+    """Whether compute nodes have a link by default. They need none to the network of users, which may be small."""
+    if network.uses & {Use.SSH, Use.TUNNEL, Use.MIGRATION, Use.STORAGE}:
+        return True
+    has_room = host_number(network.cidr, FIRST_COMPUTE_NODE) in network.cidr
+    return Use.API in network.uses and has_room and network not in fronts(networks)[1:]
 
 
 def _node(
@@ -212,15 +239,14 @@ def _node(
 
 def _in_facility(worked: Worked, path: Path, written: WrittenHost) -> dict[str, Any]:
     """The written fields of a host for the dependency graph. They have no defaults."""
-    found = {key: value for key in ("rack", "mtbf", "mttr", "cards") if (value := getattr(written, key)) is not None}
-    worked.origins.update({(*path, key): (*path, key) for key in found})
+    found = worked.given(path, written, "rack", "mtbf", "mttr", "cards")
     return found | {key: _need(worked, (*path, key), getattr(written, key)) for key in ("power", "needs")}
 
 
 def _compute_node(
-    worked: Worked, number: int, name: str, written: WrittenHost, networks: dict[str, Network]
+    worked: Worked, number: int, name: str, written: WrittenComputeNode, networks: dict[str, Network]
 ) -> ComputeNode:
-    """A complete compute node. Networks that only Corosync and DRBD use are of no use to it."""
+    """A complete compute node."""
     path, bmc = ("compute-nodes", name), None
     if written.bmc != WrittenBmc():
         worked.need((*path, "bmc", "ipmi"), written.bmc.ipmi, _NO_ONE.ip, "Write the BMC's address, or remove `bmc`.")
@@ -228,9 +254,11 @@ def _compute_node(
     links = {
         network.name: _link(worked, path, network, written.links.get(network.name), number)
         for network in networks.values()
-        if network.name in written.links or network.uses & {Use.SSH, Use.API}
+        if network.name in written.links or _has_compute_nodes(network, networks.values())
     }
-    return ComputeNode(name=name, links=links, bmc=bmc, **_in_facility(worked, path, written))
+    own = worked.given(path, written, "availability_zone", "cpu_model", "reserved_memory")
+    own["settings"] = _settings(worked, (*path, "settings"), written.settings)
+    return ComputeNode(name=name, links=links, bmc=bmc, **own, **_in_facility(worked, path, written))
 
 
 def _link(worked: Worked, host: Path, network: Network, written: WrittenLink | None, number: int) -> Link:
@@ -240,7 +268,7 @@ def _link(worked: Worked, host: Path, network: Network, written: WrittenLink | N
     address = worked.choose((*path, "address"), body.address, host_number(network.cidr, number), why)
     if body.nic is not None:
         worked.origins[(*path, "nic")] = (*path, "nic")
-    interface = IPv4Interface(f"{address}/{network.cidr.prefixlen}")
+    interface = IPv4Interface(f"{address}/{network.range_of(address).prefixlen}")
     via = _need(worked, (*path, "via"), body.via)
     return Link(network=network.name, address=interface, nics=body.nic or (), via=via)
 
@@ -345,14 +373,19 @@ def _backup(written: WrittenBackup, worked: Worked, path: Path) -> Backup:
 
 
 def _vip(
-    worked: Worked, service: Path, written: IPv4Address | None, number: int, networks: dict[str, Network]
+    worked: Worked,
+    service: Path,
+    written: IPv4Address | None,
+    number: int,
+    networks: dict[str, Network],
+    use: Use = Use.SSH,
 ) -> IPv4Interface:
-    """The virtual IP address of a service, by default on the first network for SSH."""
-    ssh = next((network for network in networks.values() if Use.SSH in network.uses), None)
-    if ssh is None and written is None:
+    """The virtual IP address of a service, by default on the first network for this use."""
+    first = next((network for network in networks.values() if use in network.uses), None)
+    if first is None and written is None:
         worked.unknown.add((*service, "vip"))
-    why = f"host number {number} on {ssh.name}, the first network for ssh" if ssh else ""
-    vip = worked.choose((*service, "vip"), written, host_number(ssh.cidr, number) if ssh else _NO_ONE.ip, why)
+    why = f"host number {number} on {first.name}, the first network for {use}" if first else ""
+    vip = worked.choose((*service, "vip"), written, host_number(first.cidr, number) if first else _NO_ONE.ip, why)
     return on_network(vip, networks.values())
 
 
@@ -411,7 +444,8 @@ def _api(
         if not is_replicated:
             return BlockStorage(**dict(api), store=store, backup=written.backup)
         size = worked.choose((*path, "size"), written.size, FIRST_VOLUMES, "enough for a first volume of 1 GiB")
-        vip = _vip(worked, path, written.vip, VOLUMES_VIP, networks)
+        use = Use.STORAGE if any(Use.STORAGE in each.uses for each in networks.values()) else Use.SSH
+        vip = _vip(worked, path, written.vip, VOLUMES_VIP, networks, use)
         return BlockStorage(**dict(api), store=store, size=size, vip=vip, backup=written.backup)
     if isinstance(written, WrittenCompute | WrittenNetworkService):
         why = "six requests at a time on each node"

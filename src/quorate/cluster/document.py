@@ -2,7 +2,8 @@
 
 Supports the part of YAML that a cluster file needs: mappings, lists, text, whole numbers, true, false and null. `on`,
 `yes` and `no` are text. Anchors, aliases and tags are refused, so that each value has one position and a small file
-can't expand. Time and memory are bounded for any input: the size is checked first, and the parser's events are counted.
+can't expand without limit. Time and memory are bounded for any input: the size is checked first, and the parser's
+events are counted.
 """
 
 import re
@@ -40,6 +41,8 @@ MOST_SPACES = 20
 """The maximum number of findings about tabs and special spaces."""
 MOST_EVENTS = 20_000
 """About a third of a second of parsing. The same cluster needs 2,000."""
+MOST_COPIES = 50_000
+"""Values that ranges and groups may add. A thousand compute nodes with four links each need 30,000."""
 
 _LINE_BREAK = re.compile("\r\n|[\n\r]")
 _UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -63,12 +66,48 @@ class Document:
     invisible: dict[Position, str] = field(default_factory=dict)
     """By the position of a key or value: an invisible character in it."""
 
+    copies: int = 0
+    reported: dict[Position, set[str]] = field(default_factory=dict)
+    """By the position of a key or value with copies: the codes of its findings, so that each is reported once."""
+
+    def mapping(self, *path: str | int) -> dict[str, Any]:
+        """The mapping at a path. Empty if there is none."""
+        found = self.data
+        for step in path:
+            found = found.get(step) if isinstance(found, dict) else None
+        return found if isinstance(found, dict) else {}
+
+    def copy(self, value: Any, old: Path, new: Path) -> Any:
+        """A copy of a value for a new path, with the same positions. Raises ClusterFileError after too many."""
+        self.copies += 1
+        if self.copies > MOST_COPIES:
+            what = f"ranges and groups add more than {MOST_COPIES:,} values, the limit for a cluster file"
+            raise self.stop(Problem("too-large", old, what))
+        for places in (self.keys, self.values):
+            if old in places:
+                places[new] = places[old]
+                self.reported.setdefault(places[old], set())
+        if old in self.broken:
+            self.broken.add(new)
+        if isinstance(value, dict):
+            return {key: self.copy(inner, (*old, key), (*new, key)) for key, inner in value.items()}
+        if isinstance(value, list):
+            return [self.copy(inner, (*old, index), (*new, index)) for index, inner in enumerate(value)]
+        return value
+
+    def stop(self, problem: Problem) -> ClusterFileError:
+        """The error for a problem after which no other check is of use."""
+        return _fatal(self, problem, self.key_place(problem.path) if problem.at_key else self.value_place(problem.path))
+
     def find(self, problem: Problem) -> None:
         """Adds a problem as a finding, unless it only follows from another."""
         if not problem.follows_from(self.broken):
             written = (path for path in (problem.path, *problem.also) if path in self.values or path in self.keys)
             path = next(written, problem.path)
             where = self.key_place(path) if problem.at_key else self.value_place(path)
+            if problem.code in (codes := self.reported.get(where, set())):
+                return
+            codes.add(problem.code)
             if (path in self.keys or path in self.values) and (character := self.invisible.get(where)):
                 problem = characters.explained(problem, character)
                 where = self._next(character, where)

@@ -4,7 +4,7 @@ import difflib
 import enum
 import json
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 
 from quorate.errors import InputError
@@ -61,13 +61,12 @@ class Problem:
     at_key: bool = False
     severity: Severity = Severity.ERROR
 
-    def follows_from(self, broken: Iterable[Path]) -> bool:
+    def follows_from(self, broken: Collection[Path]) -> bool:
         """Whether this problem only follows from values that have a finding already."""
-        return any(
-            path[: len(cause)] == cause or (self.whole and cause[: len(path)] == path)
-            for path in (self.path, *self.also)
-            for cause in broken
-        )
+        paths = (self.path, *self.also)
+        if any(path[:length] in broken for path in paths for length in range(len(path) + 1)):
+            return True
+        return self.whole and any(cause[: len(path)] == path for path in paths for cause in broken)
 
 
 @dataclass(frozen=True)

@@ -17,11 +17,10 @@ from quorate.cluster.document import Document, parse
 from quorate.cluster.findings import Finding, Path, Problem, Severity, nearest, quoted, suggestion
 from quorate.cluster.model import Cluster
 from quorate.cluster.schema import MOST_NETWORKS, MOST_NODES, WrittenCluster, model_at
+from quorate.cluster.short_forms import HOSTS, expand
 from quorate.cluster.syntax import joined_key, missing_space
 from quorate.cluster.values import kind
 
-HOSTS = {"nodes": "ctl1 ctl2 ctl3", "compute-nodes": "cmp1 cmp2"}
-"""Sections that may also be a list of names, with an example."""
 DEFAULT = "default: "
 """The beginning of an origin that is no line of the file."""
 _FENCING = frozenset({"bmc", "bmcs", "ipmi", "fencing", "fence", "stonith"})
@@ -58,9 +57,7 @@ def read(text: bytes, source: str) -> Loaded:
         joined = joined_key(document.data) if isinstance(document.data, str) else ""
         document.find(missing_space((), joined) if joined else Problem("wrong-type", (), what, todo=todo))
         raise document.fail()
-    for section in HOSTS:
-        _names_as_mapping(document, section)
-    _pdus_as_mappings(document)
+    expand(document)
     written = _validated(document)
     cluster, worked = work_out(written)
     file = checks.File(written, cluster, worked)
@@ -83,58 +80,6 @@ def read(text: bytes, source: str) -> Loaded:
         if isinstance(origin, tuple) and origin != path:  # inherited
             document.keys[path] = document.key_place(origin)
     return Loaded(cluster, origins, tuple(document.findings), document)
-
-
-def _names_as_mapping(document: Document, section: str) -> None:
-    """Turns `nodes: [a, b]` into `nodes: {a: , b: }`. Findings still point to each name."""
-    names = document.data.get(section)
-    if not isinstance(names, list):
-        return
-    nodes: dict[str, None] = {}
-    for index, name in enumerate(names):
-        path: Path = (section, index)
-        if not isinstance(name, str):
-            todo = "Write a list of names (`[ctl1, ctl2]`), or a mapping (`ctl1: {...}`) without `-`."
-            what = f"this is {kind(name)}, but must be the name of a node"
-            document.find(Problem("wrong-type", path, what, todo=todo))
-            document.broken.add((section,))
-        elif name in nodes:
-            document.find(
-                Problem("duplicate-node", path, f"{quoted(name)} is listed twice", todo="List each node once.")
-            )
-        else:
-            nodes[name] = None
-            document.keys[(section, name)] = document.values[path]
-    document.data[section] = nodes
-
-
-def _pdus_as_mappings(document: Document) -> None:
-    """Turns `pdus: {n1-a: feed-a}` into `pdus: {n1-a: {power: feed-a}}`. Findings still point to each value."""
-    facility = document.data.get("facility")
-    racks = facility.get("racks") if isinstance(facility, dict) else None
-    for rack, body in racks.items() if isinstance(racks, dict) else ():
-        pdus = body.get("pdus") if isinstance(body, dict) else None
-        if not isinstance(pdus, dict):
-            continue
-        for pdu, power in pdus.items():
-            if not isinstance(power, str | list):
-                continue
-            path: Path = ("facility", "racks", rack, "pdus", pdu)
-            pdus[pdu] = {"power": power}
-            _move(document, power, path, (*path, "power"))
-
-
-def _move(document: Document, value: object, old: Path, new: Path) -> None:
-    """Gives a value, and all in it, their positions and findings under a new path."""
-    for places in (document.keys, document.values):
-        if old in places:
-            places[new] = places[old]
-    if old in document.broken:
-        document.broken.add(new)
-    for step, inner in (
-        value.items() if isinstance(value, dict) else enumerate(value) if isinstance(value, list) else ()
-    ):
-        _move(document, inner, (*old, step), (*new, step))
 
 
 def _validated(document: Document) -> WrittenCluster:

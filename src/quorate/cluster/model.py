@@ -5,6 +5,7 @@ never has to distinguish written values from defaults.
 """
 
 import enum
+from collections.abc import Iterable
 from datetime import timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import Any
@@ -19,6 +20,7 @@ LARGEST_SIZE = 4
 """See `Cluster.size`. With more processes, the APIs could use up the database's connections."""
 CEPH = "ceph"
 """The section of the cluster file, and the store that refers to it."""
+REGION, SSH_USER = "RegionOne", "root"
 
 
 class Model(BaseModel):
@@ -34,6 +36,9 @@ class Use(enum.StrEnum):
     RING = "ring"
     REPLICATION = "replication"
     API = "api"
+    TUNNEL = "tunnel"
+    MIGRATION = "migration"
+    STORAGE = "storage"
 
 
 class Network(Model):
@@ -43,11 +48,26 @@ class Network(Model):
     cidr: IPv4Network
     uses: frozenset[Use]
     vip: IPv4Interface | None = None
-    """Only on the first network for `api`: the front's address, through which clients reach all API services."""
+    """An address of the front, through which clients reach all API services (`fronts`)."""
     link: str = "ethernet"
     """`ethernet` or `infiniband`."""
     gateway: Need | None = None
     """The routers to its clients on other networks."""
+    fqdn: str | None = None
+    """The DNS name of `vip`."""
+    mtu: int | None = None
+    subnets: tuple[IPv4Network, ...] = ()
+    """Further address ranges behind routers, for compute nodes."""
+
+    def range_of(self, address: IPv4Address) -> IPv4Network:
+        """The subnet with this address, or else `cidr`."""
+        return next((each for each in self.subnets if address in each), self.cidr)
+
+
+def fronts(networks: Iterable[Network]) -> list[Network]:
+    """The networks with an API address: the internal one, and then the public one if there are two."""
+    found = [each for each in networks if each.vip and Use.API in each.uses][:2]
+    return sorted(found, key=lambda each: Use.SSH not in each.uses)
 
 
 class Link(Model):
@@ -111,6 +131,12 @@ class ComputeNode(Host):
     """A host for Nova's servers. It isn't a member of the cluster."""
 
     bmc: Bmc | None = None
+    availability_zone: str | None = None
+    cpu_model: str | None = None
+    reserved_memory: int | None = None
+    """Bytes that Nova gives to no server."""
+    settings: dict[str, Any] = {}
+    """Options of Nova by section and file, as written. They have priority over those of the service."""
 
 
 class Backup(Model):
@@ -243,6 +269,8 @@ class NetworkService(SingleThreadedApi):
     provider_networks: dict[str, ProviderNetwork] = {}
     gateways: tuple[str, ...] = ()
     """The hosts through which routers reach provider networks."""
+    resolvers: tuple[IPv4Address, ...] = ()
+    """For servers in subnets without their own. Empty: those of the controllers."""
 
 
 class BlockStorage(Api):
@@ -322,6 +350,8 @@ class Cluster(Model):
     waivers: tuple[Waiver, ...] = ()
     compute_nodes: dict[str, ComputeNode] = {}
     ceph: Ceph | None = None
+    region: str = REGION
+    ssh_user: str = SSH_USER
     size: int = 1
     """The factor for the processes of APIs. It isn't in the file: `plan` and `apply` measure it on the controllers."""
 
@@ -356,10 +386,38 @@ class Cluster(Model):
 
     @property
     def front(self) -> IPv4Interface:
-        """The address through which clients reach all API services. Only for clusters with such a service."""
-        address = self.networks_for(Use.API)[0].vip
+        """The address of all API services; of two, the internal one. Only for clusters with such a service."""
+        address = fronts(self.networks.values())[0].vip
         assert address, "the defaults give the first network for `api` one"
         return address
+
+    @property
+    def public_front(self) -> IPv4Interface | None:
+        """The API address for users, if they have their own."""
+        return next((each.vip for each in fronts(self.networks.values())[1:]), None)
+
+    @property
+    def public_name(self) -> str | None:
+        """The DNS name of the APIs for users."""
+        return next((each.fqdn for each in reversed(fronts(self.networks.values()))), None)
+
+    @property
+    def internal_name(self) -> str | None:
+        """The DNS name of the APIs for services. The name of a single address is for users only."""
+        return fronts(self.networks.values())[0].fqdn if self.public_front else None
+
+    @property
+    def has_public_endpoints(self) -> bool:
+        """Whether users have other URLs than the services."""
+        return bool(self.public_front or self.public_name)
+
+    def carrier(self, use: Use) -> Network:
+        """The first network with this use, or else the first one for `ssh`."""
+        return (self.networks_for(use) or self.networks_for(Use.SSH))[0]
+
+    def address_for(self, use: Use, host: str) -> IPv4Address:
+        """A host's address on the `carrier` of this use."""
+        return self.host(host).address_on(self.carrier(use).name)
 
     def provider_interfaces(self, host: str) -> dict[str, str]:
         """By provider network: the interface that connects a host to it."""
@@ -372,4 +430,4 @@ class Cluster(Model):
 
     def ssh_address(self, host: str) -> IPv4Address:
         """The address of a host's SSH daemon on a real site."""
-        return self.host(host).address_on(self.networks_for(Use.SSH)[0].name)
+        return self.address_for(Use.SSH, host)

@@ -28,7 +28,8 @@ def work_out_network(
     gateways = written.gateways or connected
     if gateways:
         gateways = worked.choose(GATEWAYS, written.gateways, connected, "every host with a provider network")
-    return NetworkService(**dict(service), provider_networks=networks, gateways=gateways)
+    given = worked.given(GATEWAYS[:-1], written, "resolvers")
+    return NetworkService(**dict(service), provider_networks=networks, gateways=gateways, **given)
 
 
 def _provider_network(

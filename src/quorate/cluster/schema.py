@@ -26,6 +26,7 @@ from quorate.cluster.service_settings import Files, Folder, Literals, Options
 from quorate.cluster.stores import Images, VolumeBackups, Volumes
 from quorate.cluster.values import (
     Address,
+    Addresses,
     BackupAge,
     BackupInterval,
     BackupPlace,
@@ -34,14 +35,18 @@ from quorate.cluster.values import (
     BmcWait,
     Cidr,
     Cipher,
+    CpuModel,
     Device,
     DiskTimeout,
     Duration,
     Endpoint,
+    Fqdn,
     Interface,
     Interfaces,
+    Login,
     LostWrites,
     MemberTimeout,
+    Memory,
     Mtu,
     Name,
     Names,
@@ -50,9 +55,11 @@ from quorate.cluster.values import (
     Region,
     Replicas,
     Size,
+    Subnets,
     Token,
     Uses,
     VlanRanges,
+    Zone,
     word,
 )
 
@@ -69,6 +76,9 @@ class WrittenNetwork(Written):
     vip: Address = None
     link: Annotated[str | None, BeforeValidator(word("ethernet", "infiniband"))] = None
     gateway: Any = None
+    fqdn: Fqdn = None
+    mtu: Mtu = None
+    subnets: Subnets = None
 
 
 class WrittenLink(Written):
@@ -92,7 +102,7 @@ class WrittenBmc(Written):
 
 
 class WrittenHost(Written):
-    """One compute node, and what a controller has in common with it."""
+    """What controllers and compute nodes have in common."""
 
     links: dict[str, WrittenLink] = Field(default_factory=dict)
     bmc: WrittenBmc = WrittenBmc()
@@ -108,6 +118,21 @@ class WrittenNode(WrittenHost):
     """One controller."""
 
     data: Device = None
+
+
+class WrittenGroup(WrittenHost):
+    """What several compute nodes have in common."""
+
+    availability_zone: Zone = None
+    cpu_model: CpuModel = None
+    reserved_memory: Memory = None
+    settings: Files = None
+
+
+class WrittenComputeNode(WrittenGroup):
+    """One compute node."""
+
+    group: Name = None
 
 
 class WrittenBackup(Written):
@@ -210,6 +235,7 @@ class WrittenNetworkService(WrittenApi):
     ENGINE, NEEDS = "neutron", ("database", "messaging", "identity")
     provider_networks: dict[str, WrittenProviderNetwork] = Field(default_factory=dict)
     gateways: Names = None
+    resolvers: Addresses = None
     processes: Processes = None
     max_processes: Processes = None
 
@@ -283,11 +309,14 @@ class WrittenObjective(Written):
 
 
 class WrittenCluster(Written):
-    """The whole file. A list of names under `nodes` or `compute-nodes` has been turned into a mapping before."""
+    """The whole file. Its short forms have been expanded before (`short_forms`, `ranges`)."""
 
     cluster: Name = None
     nodes: Annotated[dict[str, WrittenNode], Field(max_length=MOST_NODES)] | None = None
-    compute_nodes: dict[str, WrittenHost] = Field(default_factory=dict, alias="compute-nodes")
+    compute_nodes: dict[str, WrittenComputeNode] = Field(default_factory=dict, alias="compute-nodes")
+    compute_groups: dict[str, WrittenGroup] = Field(default_factory=dict, alias="compute-groups")
+    region: Region = None
+    ssh_user: Login = None
     networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
     token: Token = None
     disk_timeout: DiskTimeout = None
@@ -303,7 +332,7 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
     ("nodes", "NODE"): WrittenNode,
     ("nodes", "NODE", "links", "NETWORK"): WrittenLink,
     ("nodes", "NODE", "bmc"): WrittenBmc,
-    ("compute-nodes", "NODE"): WrittenHost,
+    ("compute-nodes", "NODE"): WrittenComputeNode,
     ("compute-nodes", "NODE", "links", "NETWORK"): WrittenLink,
     ("compute-nodes", "NODE", "bmc"): WrittenBmc,
     ("networks", "NETWORK"): WrittenNetwork,
@@ -326,6 +355,8 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
 
 def model_at(path: Path) -> type[Written]:
     """The model of the section at a path of the file."""
+    if path[:1] == ("compute-groups",):
+        return model_at(("compute-nodes", *path[1:])) if path[2:] else WrittenGroup
     return next(
         model
         for pattern, model in SHAPE.items()

@@ -12,6 +12,9 @@ Position = tuple[int, int]
 """Line and column, from 0."""
 
 _OPEN_QUOTE = Problem("not-yaml", (), "this quotation mark isn't closed", todo="Add one at the end of the text.")
+_BARE_RANGE = Problem(
+    "not-yaml", (), "within `[...]` or `{...}`, a range needs quotes", todo='For example `["cmp[01-30]"]`.'
+)
 _NO_COLON = Problem("not-yaml", (), "this line has no key with `: `", todo="Write `key: value`, or `- item` in a list.")
 
 
@@ -40,6 +43,8 @@ def _cause(error: MarkedYAMLError, last: Event | None, lines: Sequence[str]) -> 
     if "simple key" in context:
         return _NO_COLON, begun
     if "while parsing a flow" in context:
+        if where[1] and re.match(r"[\w.-]\[[0-9]", lines[where[0]][where[1] - 1 :]):
+            return _BARE_RANGE, where
         opening, closing = "[]" if "sequence" in context else "{}"
         what = f"this `{opening}` isn't closed, or lacks a comma"
         means = f"YAML can't continue on line {where[0] + 1}." if begun[0] < where[0] < len(lines) - 1 else ""

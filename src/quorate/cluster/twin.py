@@ -13,9 +13,9 @@ from typing import Any
 
 from ruamel.yaml import YAML
 
-from quorate.cluster import loading
+from quorate.cluster import loading, twin_hosts
+from quorate.cluster.encoding import decode
 from quorate.cluster.model import BlockStorage, Cluster, Database, Image, Messaging
-from quorate.cluster.provider_networks import GATEWAYS, PROVIDER_NETWORKS
 from quorate.errors import InputError
 
 MOST_NODES = 5
@@ -43,7 +43,8 @@ Edit = tuple[str, tuple[str, ...]]
 
 def twin(text: bytes, source: str) -> Twin:
     """The twin of a site. Raises InputError if the file has errors or too many nodes."""
-    cluster = loading.load(text, source)
+    loaded = loading.read(text, source)
+    cluster = loaded.cluster
     if len(cluster.nodes) > MOST_NODES:
         raise InputError(
             f"the site has {len(cluster.nodes)} nodes, but the lab supports at most {MOST_NODES}",
@@ -53,10 +54,11 @@ def twin(text: bytes, source: str) -> Twin:
     edits = list(_edits(cluster))
     yaml = YAML()
     yaml.preserve_quotes, yaml.width = True, 200
-    document = yaml.load(text.decode("utf-8-sig"))
-    changes = [why for why, path in edits if _remove(document, path)]
+    document = yaml.load(decode(text))
+    changes = twin_hosts.select(document, loaded, MOST_NODES - len(cluster.nodes))
+    changes += [why for why, path in edits if _remove(document, path)]
     if not changes:
-        return Twin(text.decode("utf-8-sig"), ())
+        return Twin(decode(text), ())
     written = io.StringIO()
     yaml.dump(document, written)
     head = [f"# The twin of {source} in the lab. Each `quorate lab up --as` overwrites this file. Differences:"]
@@ -65,9 +67,10 @@ def twin(text: bytes, source: str) -> Twin:
 
 
 def _edits(cluster: Cluster) -> Iterator[Edit]:
-    if cluster.compute_nodes and len(cluster.all_hosts) > MOST_NODES:
-        yield f"there are no compute nodes, because the lab has at most {MOST_NODES} machines", ("compute-nodes",)
-        yield from _provider_networks_on_controllers(cluster)
+    yield from twin_hosts.edits(cluster)
+    for name, host in cluster.compute_nodes.items():
+        for setting in _with_secrets(host.settings, ("compute-nodes", name, "settings")):
+            yield f"{name} has no `{setting[-1]}`, because its secret belongs to the site", setting
     for name, node in cluster.nodes.items():
         if node.data != DATA:
             yield f"{name} has the data device of the lab", ("nodes", name, "data")
@@ -95,14 +98,6 @@ def _edits(cluster: Cluster) -> Iterator[Edit]:
             instead = "images are on a replicated volume" if isinstance(service, Image) else "volumes have no store"
             instead = f"{name} uses Ceph" if cluster.ceph else instead
             yield f"{instead}, because the lab has no {service.store.kind}", ("services", name, "store")
-
-
-def _provider_networks_on_controllers(cluster: Cluster) -> Iterator[Edit]:
-    """Removes the hosts of provider networks, which then get those of the service."""
-    for name in cluster.services.network.provider_networks if cluster.services.network else ():
-        for key in ("on", "nics"):
-            yield f"the provider network {name} is on controllers", (*PROVIDER_NETWORKS, name, key)
-    yield "the gateways are controllers", GATEWAYS
 
 
 def _with_secrets(settings: dict[str, Any], above: tuple[str, ...]) -> Iterator[tuple[str, ...]]:

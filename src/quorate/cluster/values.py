@@ -19,6 +19,7 @@ from quorate.cluster.model import Use, Vlans
 
 T = TypeVar("T")
 
+LONGEST_LIST = 64
 SMALLEST_VOLUME = 512 << 20
 """Bytes. The redo log of a database alone takes 96 MiB (MariaDB's innodb_log_file_size)."""
 
@@ -152,13 +153,17 @@ def _setting(shortest: str, longest: str, unit: str = "s") -> Callable[[object],
     return check
 
 
-def _size(value: object) -> int:
+def _bytes(value: object) -> int:
     written = text(value, "2GiB") if not isinstance(value, int) or isinstance(value, bool) else str(value)
     try:
-        size = units.size(written)
+        return units.size(written)
     except ValueError:
         todo = f"Write a whole number with a unit ({', '.join(units.SIZES)}), for example `2GiB`."
         raise wrong("bad-unit", f"{quoted(written)} is not a size", todo) from None
+
+
+def _size(value: object) -> int:
+    size, written = _bytes(value), str(value)
     if size < SMALLEST_VOLUME:
         raise wrong("bad-size", f"{quoted(written)} is too small for a volume", "Write at least `512MiB`.")
     if size > 1 << 50:
@@ -324,6 +329,45 @@ def _uses(value: object) -> frozenset[Use]:
     return frozenset(map(Use, value))
 
 
+def _fqdn(value: object) -> str:
+    written = text(value, "cloud.example.org")
+    if not is_dns_name(name := written.lower().removesuffix(".")):
+        todo = "Write the name alone, without `https://` or a port: `cloud.example.org`."
+        raise wrong("bad-name", f"{quoted(written)} is not a DNS name", todo)
+    return name
+
+
+def is_dns_name(name: str) -> bool:
+    """Whether a text is a host name in lower case, with or without its domain (RFC 1123, 2.1)."""
+    labels = name.split(".")
+    are_valid = all(re.fullmatch(r"(?!-)[a-z0-9-]{1,63}(?<!-)", each) for each in labels)
+    return are_valid and len(name) <= 253 and not labels[-1].isdigit() and labels[0] != "localhost"
+
+
+def _identifier(meaning: str, example: str) -> Callable[[object], str]:
+    """A validator for a name that goes into configuration files and commands."""
+
+    def check(value: object) -> str:
+        written = text(value, example)
+        if not re.fullmatch(r"\w[\w.@-]{0,63}", written, re.ASCII):
+            todo = f"Use letters, digits and `_.@-`, for example `{example}`."
+            raise wrong("bad-name", f"{quoted(written)} is not the name of {meaning}", todo)
+        return written
+
+    return check
+
+
+def _several(check: Callable[[object], T]) -> Callable[[object], tuple[T, ...]]:
+    """A validator for one value or a short list."""
+
+    def several(value: object) -> tuple[T, ...]:
+        if isinstance(value, list) and len(value) > LONGEST_LIST:
+            raise wrong("too-many", f"this list can have at most {LONGEST_LIST} items")
+        return tuple(dict.fromkeys(items(check, value)))
+
+    return several
+
+
 def word(*words: str) -> Callable[[object], str]:
     """A validator that accepts these words."""
 
@@ -337,6 +381,13 @@ def word(*words: str) -> Callable[[object], str]:
 
 
 Address = Annotated[IPv4Address | None, BeforeValidator(address)]
+Addresses = Annotated[tuple[IPv4Address, ...] | None, BeforeValidator(_several(address))]
+Subnets = Annotated[tuple[IPv4Network, ...] | None, BeforeValidator(_several(_network))]
+Fqdn = Annotated[str | None, BeforeValidator(_fqdn)]
+Memory = Annotated[int | None, BeforeValidator(_bytes)]
+Zone = Annotated[str | None, BeforeValidator(_identifier("an availability zone", "north"))]
+CpuModel = Annotated[str | None, BeforeValidator(_identifier("a CPU model", "EPYC-Milan"))]
+Login = Annotated[str | None, BeforeValidator(_identifier("a user", "deploy"))]
 Cidr = Annotated[IPv4Network | None, BeforeValidator(_network)]
 Duration = Annotated[timedelta | None, BeforeValidator(_duration)]
 BmcTimeout = Annotated[timedelta | None, BeforeValidator(_setting("5s", "60s"))]

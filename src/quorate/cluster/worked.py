@@ -1,7 +1,7 @@
 """Records the origin of every value of a cluster, and the values that are missing."""
 
 from dataclasses import dataclass, field
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from quorate.cluster.findings import Path, Problem
 
@@ -23,6 +23,12 @@ class Worked:
         """Returns the written value or else the default, and records its origin."""
         self.origins[path] = path if written is not None else why
         return default if written is None else written
+
+    def given(self, path: Path, written: object, *keys: str) -> dict[str, Any]:
+        """Returns those of a section's values that are written, and records their origins. They have no defaults."""
+        found = {key: value for key in keys if (value := getattr(written, key)) is not None}
+        self.origins.update({(*path, key): (*path, key) for key in found})
+        return found
 
     def need(self, path: Path, written: T | None, instead: T, todo: str) -> T:
         """Returns the written value. If it is missing: records a problem and returns the placeholder `instead`."""

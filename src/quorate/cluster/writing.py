@@ -41,6 +41,7 @@ def spell(cluster: Cluster) -> dict[str, Any]:
     compute_nodes = {name: _node(node) for name, node in cluster.compute_nodes.items()}
     return {
         "cluster": cluster.name,
+        **cluster.model_dump(include={"region", "ssh_user"}, exclude_defaults=True),
         "nodes": {name: _node(node) for name, node in cluster.nodes.items()},
         **({"compute-nodes": compute_nodes} if compute_nodes else {}),
         "networks": {name: _network(network) for name, network in cluster.networks.items()},
@@ -65,12 +66,17 @@ def _node(node: Node | ComputeNode) -> dict[str, Any]:
     return {
         "links": _links(node),
         **({"bmc": _bmc(node.bmc)} if node.bmc else {}),
-        **({"data": node.data} if isinstance(node, Node) else {}),
+        **({"data": node.data} if isinstance(node, Node) else _of_hypervisor(node)),
         **({"rack": node.rack} if node.rack is not None else {}),
         **_needs({"power": node.power, "needs": node.needs}),
         **({"cards": {card: list(nics) for card, nics in node.cards.items()}} if node.cards else {}),
         **_figures(node),
     }
+
+
+def _of_hypervisor(node: ComputeNode) -> dict[str, Any]:
+    memory = {} if node.reserved_memory is None else {"reserved_memory": units.write_size(node.reserved_memory)}
+    return memory | node.model_dump(include={"availability_zone", "cpu_model", "settings"}, exclude_defaults=True)
 
 
 def _links(host: Host) -> dict[str, Any]:
@@ -94,7 +100,8 @@ def _bmc(bmc: Bmc) -> dict[str, Any]:
 def _network(network: Network) -> dict[str, Any]:
     spelled = {"cidr": str(network.cidr), "uses": [str(use) for use in Use if use in network.uses]}
     vip = {"vip": str(network.vip.ip)} if network.vip else {}
-    return spelled | vip | {"link": network.link} | _needs({"gateway": network.gateway})
+    given = network.model_dump(mode="json", include={"fqdn", "mtu", "subnets"}, exclude_defaults=True)
+    return spelled | vip | given | {"link": network.link} | _needs({"gateway": network.gateway})
 
 
 def _objective(objective: Objective) -> dict[str, Any]:
@@ -179,6 +186,8 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
     if isinstance(service, NetworkService) and service.provider_networks:
         networks = {name: _provider_network(network) for name, network in service.provider_networks.items()}
         spelled |= {"provider_networks": networks, "gateways": list(service.gateways)}
+    if isinstance(service, NetworkService) and service.resolvers:
+        spelled |= {"resolvers": [*map(str, service.resolvers)]}
     spelled |= {"settings": service.settings} if service.settings else {}
     return spelled | ({"files": service.files} if isinstance(service, Api) and service.files else {})
 

@@ -9,7 +9,7 @@ nova-compute registers itself. But the scheduler starts servers only on hosts in
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
@@ -28,9 +28,11 @@ from quorate.progress import Progress, Say
 from quorate.services import compute
 from quorate.services.compute.hypervisor import COMPUTE
 from quorate.services.database import mariadb
+from quorate.services.identity import ADMIN_SECRET
 from quorate.steps import locks
+from quorate.steps.data.compute_nodes import SetZone
 from quorate.steps.data.databases import HYPERVISORS, sql_state, why_no_sql
-from quorate.steps.host import hypervisors, programs
+from quorate.steps.host import hypervisors, paths, programs
 from quorate.steps.host.files import in_transfers, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
@@ -52,6 +54,7 @@ def steps(host: HostDesign, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
     return (
         InstallPython(host.name),
         InstallPackages(host.name, host.packages, tuple(unit.name for unit in host.units)),
+        *paths.steps(host, secret),
         programs.install(host.name, secret),
         *(write(host.name, file, secret) for file in host.files),
         SetUnits(host.name, host.units),
@@ -105,7 +108,7 @@ async def look(hosts: Hosts, design: Design) -> dict[str, str]:
     return {name: registered.get(name, UNREGISTERED) for name in design.compute_hosts}
 
 
-async def _lists(hosts: Hosts, step: Register) -> dict[str, HostState]:
+async def _lists(hosts: Hosts, step: Step) -> dict[str, HostState]:
     """The state of the hosts with the SQL server, as far as they answer."""
     return states_of(await inspect_hosts(hosts, step.requests()))
 
@@ -132,6 +135,11 @@ class ComputeNodes:
             name: (*own, *ceph_steps(cluster, own, secret), *store_steps(cluster, own))
             for name, own in self._steps.items()
         }
+        self._zones = [
+            SetZone(name, host.availability_zone, design, secret(ADMIN_SECRET))
+            for name, host in cluster.compute_nodes.items()
+            if host.availability_zone
+        ]
         self._requests = {
             name: obstacles.links(cluster, host) | hypervisors.REQUEST for name, host in cluster.compute_nodes.items()
         }
@@ -154,6 +162,7 @@ class ComputeNodes:
             step = registration(self._design, found)
             if why := step.differs(await _lists(self._hosts, step)):
                 planned.append(Planned(step, why))
+        planned += await self._due_zones(failures)
         return Result([(each, 0.0) for each in planned], failures, sorted(notices))
 
     async def apply(self, progress: Progress, *, verbose: bool = False) -> Result:
@@ -176,7 +185,17 @@ class ComputeNodes:
             result.failures = await self._each(one)
             if configured := [name for name in self._steps if name not in result.failures]:
                 await self._register(configured, result, say)
+            for planned in await self._due_zones(result.failures):
+                try:
+                    await self._do(planned.step, [planned], {}, result, say)
+                except QuorateError as error:
+                    result.failures[str(planned.step.host)] = error
         return result
+
+    async def _due_zones(self, failed: Container[str]) -> list[Planned]:
+        zones = [step for step in self._zones if step.host not in failed]
+        view = await _lists(self._hosts, zones[0]) if zones else {}
+        return [Planned(step, why) for step in zones if (why := step.differs(view))]
 
     async def _register(self, names: list[str], result: Result, say: Say) -> None:
         """Registers those that Nova doesn't know, and waits until all are up."""

@@ -18,7 +18,7 @@ from quorate.steps.data import brokers, databases, encryption, identity, migrati
 from quorate.steps.data.first import ChooseFirst
 from quorate.steps.data.keys import WriteKeys
 from quorate.steps.data.migrations import Migrate
-from quorate.steps.host import programs, users
+from quorate.steps.host import paths, programs, users
 from quorate.steps.host.files import WriteFile, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
@@ -111,13 +111,16 @@ def _database_steps(design: Design, secret: Callable[[str], bytes]) -> Iterator[
         first = next(
             each for each in all_migrations if isinstance(each, Migrate) and each.schema.name == databases.IDENTITY
         )
-        yield identity.bootstrap(first.host, first.schema, secret)
-        yield identity.register(design.endpoints, design.accounts, design.services["identity"].hosts, secret)
+        yield identity.bootstrap(first.host, first.schema, secret, design.region)
+        yield identity.register(
+            design.endpoints, design.accounts, design.services["identity"].hosts, secret, design.region
+        )
 
 
 def _host_steps(design: Design, host: HostDesign, secret: Callable[[str], bytes]) -> Iterator[Step]:
     yield InstallPython(host.name)
     yield InstallPackages(host.name, host.packages, tuple(unit.name for unit in host.units))
+    yield from paths.steps(host, secret)
     yield departed.Remember(host.name, tuple(design.hosts))
     yield programs.install(host.name, secret)
     for file in host.files:

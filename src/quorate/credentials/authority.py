@@ -5,6 +5,11 @@ In `FILE.quorate/tls/`, and on the hosts under /etc/quorate/tls:
     ca.pem      the CA certificates that clients trust, one or more
     ca.key      the key of one of them, only on this machine; missing if the operator supplied ca.pem
     front.pem   the front's certificate, intermediates and key
+    public_api.pem
+                the same for the public name or address of the APIs
+    public_ca.pem
+                its CA, if the operator supplied it; only on this machine. It isn't in ca.pem, because OVN's databases
+                accept every certificate of those CAs
     NODE.pem    the same for the message broker on a node
     ovn_databases.pem
                 the same for servers and clients of OVN's databases
@@ -46,6 +51,7 @@ from quorate.errors import InputError
 PREFIX = "tls-"
 """The prefix of certificates among the secrets of a design: `tls-ca`, `tls-front`, `tls-NODE`."""
 FRONT = "front"
+PUBLIC, PUBLIC_CA = "public_api", "public_ca.pem"
 OVN = "ovn_databases"
 """Servers and clients of OVN's databases check each other's CA, and no names. No node can have this name."""
 CA, CA_KEY = "ca.pem", "ca.key"
@@ -64,7 +70,11 @@ def certificates_of(cluster: Cluster) -> dict[str, Names]:
     """The certificates that a cluster needs: for the front, each node with a message broker, and OVN's databases."""
     services, wanted = cluster.services, {}
     if set(services.declared()) - {"database", "messaging"}:
-        wanted[FRONT] = Names((cluster.front.ip,))
+        wanted[FRONT] = Names((cluster.front.ip,), (cluster.internal_name,) if cluster.internal_name else ())
+    if cluster.public_name:
+        wanted[PUBLIC] = Names((), (cluster.public_name,), for_clients=False)
+    elif cluster.public_front:
+        wanted[PUBLIC] = Names((cluster.public_front.ip,), for_clients=False)
     if broker := services.messaging:
         floating = (broker.vip.ip,) if broker.vip else ()
         # After a failover, kombu still expects the first broker's address in the certificate of the next one
@@ -100,6 +110,12 @@ class Authority:
     def ca(self) -> Path:
         """The file with the CA certificates that clients trust."""
         return self.folder / CA
+
+    @property
+    def public_ca(self) -> Path:
+        """The same for the public endpoints."""
+        own = self.folder / PUBLIC_CA
+        return own if PUBLIC in self._wanted and own.exists() else self.ca
 
     def read(self, name: str) -> bytes:
         """Checks and returns a file for a host: `ca`, or a certificate with its key.
@@ -154,7 +170,7 @@ class Authority:
 
     def _outdated(self, path: Path, names: Names) -> str | None:
         """Why a certificate needs renewal. None if it doesn't, or if Quorate didn't issue it."""
-        if not (self.folder / CA_KEY).exists():
+        if not (self.folder / CA_KEY).exists() or (path.stem == PUBLIC and self.public_ca != self.ca):
             return None
         pair = read_pair(path)
         if not _is_issued_by_quorate(pair.certificate):
@@ -255,7 +271,9 @@ class Authority:
         """Raises InputError with the first defect of a certificate."""
         what, means = "", "All clients would refuse the connection."
         todo = f"Replace the file with a valid one. {PEM_CONTENT}"
-        if _is_issued_by_quorate(pair.certificate) and (self.folder / CA_KEY).exists():
+        is_public = pair.path.stem == PUBLIC
+        ca = self.public_ca if is_public else self.ca
+        if _is_issued_by_quorate(pair.certificate) and (self.folder / CA_KEY).exists() and ca == self.ca:
             todo = "Run `quorate init` to renew it."
         if why := not_valid_now(pair.certificate, self._now):
             what = f"this certificate {why}"
@@ -263,9 +281,9 @@ class Authority:
             what, means = "the key in this file doesn't match the certificate", "The service couldn't start with it."
         elif missing := names.missing_in(pair.certificate):
             what = f"this certificate isn't valid for {missing} (subject alternative names)"
-        elif not pair.leads_to(self._trusted(), self._now):
-            what = f"this certificate has no chain to a CA in {self.ca}"
-            todo += f" The certificate of its CA must be in {CA}."
+        elif not pair.leads_to(certificates(ca, read(ca, private=False)), self._now):
+            what = f"this certificate has no chain to a CA in {ca}"
+            todo += f" The certificate of its CA must be in {PUBLIC_CA if is_public else CA}."
         if what:
             raise InputError(what, where=str(pair.path), means=means, todo=todo)
 

@@ -45,11 +45,11 @@ class Names:
         with contextlib.suppress(x509.ExtensionNotFound):
             found = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
             addresses += found.get_values_for_type(x509.IPAddress)
-            names += found.get_values_for_type(x509.DNSName)
+            names += map(str.lower, found.get_values_for_type(x509.DNSName))
         return str(
             Names(
                 tuple(each for each in self.addresses if each not in addresses),
-                tuple(each for each in self.names if each not in names),
+                tuple(each for each in self.names if not {each, f"*.{each.partition('.')[2]}"} & {*names}),
             )
         )
 

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from cryptography.hazmat.primitives import serialization
 
-from quorate.cluster.model import Api, Cluster
+from quorate.cluster.model import Api, Cluster, Use
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names, read
 from quorate.credentials.secrets import new_ssh_key, write_new
@@ -54,5 +54,7 @@ def certificates_of(cluster: Cluster) -> dict[str, Names]:
     services = cluster.services
     wanted = {name: Names((), (name,)) for name, body in services.declared().items() if isinstance(body, Api)}
     wanted |= {"console": Names((), ("console",), for_clients=False)} if cluster.compute_nodes else {}
-    wanted |= {f"hypervisor-{name}": Names((cluster.internal_address(name),)) for name in cluster.compute_nodes}
+    wanted |= {
+        f"hypervisor-{name}": Names((cluster.address_for(Use.MIGRATION, name),)) for name in cluster.compute_nodes
+    }
     return wanted | ({"database": Names((services.database.vip.ip,))} if services.database else {})

@@ -60,7 +60,7 @@ _KINDS = {
         "128 to 4096 random bytes",
         is_text=False,
     ),
-    re.compile(r"bmc-[a-z0-9-]+"): _Kind(
+    re.compile(r"bmc-[a-z0-9.-]+"): _Kind(
         # IPMI 2.0 takes at most 20 bytes
         lambda: _word(16),
         re.compile(rb"[!-~]{1,20}"),

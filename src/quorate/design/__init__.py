@@ -6,6 +6,7 @@ corosync   corosync.conf
 fencing    a fence device for each node
 precedence which service moves first when a node fails or stops
 firewall   closes the cluster's ports to other hosts
+paths      what each host needs of its networks: their MTU, and names
 cib        Pacemaker's configuration (CIB): generates it, and merges it into that of a running cluster
 successors own resource agents that replace others in clusters of earlier releases
 """
@@ -15,6 +16,7 @@ from quorate.design.fencing import device_id, fencing
 from quorate.design.firewall import firewall
 from quorate.design.model import Design, HostDesign
 from quorate.design.pacemaker import PROPERTIES, RESOURCE_DEFAULTS, foundation
+from quorate.design.paths import paths
 from quorate.design.precedence import precedence
 from quorate.services import parts
 from quorate.services.identity import ADMIN_SECRET
@@ -25,7 +27,7 @@ __all__ = ["Design", "HostDesign", "secret_names", "work_out"]
 
 def work_out(cluster: Cluster) -> Design:
     """The design for a cluster. Equal clusters give equal designs."""
-    whole = join([foundation(cluster), fencing(cluster), *parts(cluster)])
+    whole = join([foundation(cluster), fencing(cluster), paths(cluster), *parts(cluster)])
     whole = join([whole, precedence(whole, map(device_id, cluster.nodes)), firewall(cluster, whole.listeners)])
     return Design(
         cluster=cluster.name,
@@ -41,6 +43,7 @@ def work_out(cluster: Cluster) -> Design:
         endpoints=whole.endpoints,
         accounts=whole.accounts,
         problems=whole.problems,
+        region=cluster.region,
         compute_hosts={name: _host(name, whole, cluster) for name in cluster.compute_nodes},
     )
 

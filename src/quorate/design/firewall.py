@@ -152,7 +152,7 @@ def _allowed(listener: Listener, cluster: Cluster) -> Iterator[str]:
             case Reach.CLUSTER:
                 yield from (str(each.address_on(network.name)) for each in _linked(network, cluster))
             case Reach.NETWORK | Reach.CLOUD:
-                yield str(network.cidr)
+                yield from map(str, (network.cidr, *network.subnets))
 
 
 def _networks(address: str, cluster: Cluster) -> Iterator[Network]:

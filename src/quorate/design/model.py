@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from quorate.cluster.findings import Problem
+from quorate.cluster.model import REGION
 from quorate.services.parts import (
     Account,
     Constraint,
@@ -60,6 +61,7 @@ class Design:
     """Of the site's own settings and files. Those with an error aren't in the design."""
     compute_hosts: Mapping[str, HostDesign] = field(default_factory=dict)
     """The compute nodes."""
+    region: str = REGION
 
     @property
     def all_hosts(self) -> dict[str, HostDesign]:

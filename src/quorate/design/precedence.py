@@ -7,11 +7,13 @@ lengthens the outage: the stop of a broker or an API, or the start of a fence de
 - **A node that is stopped or put in standby** first gives up its volumes. Its other services stop when the volumes are
   active elsewhere. Its controller also runs until then, and if it is the coordinator, no other has to take over.
 - **The API address** stops when those services have started elsewhere. Its stop waits for running requests, and they
-  wait for these services. The programs that run on all nodes stop when the address has started elsewhere.
+  wait for these services. The programs that run on all nodes stop when the address has started elsewhere. A
+  public address moves before the internal one: requests at it need other services.
 - **Fence devices of a lost node** start last. A device can fence before it is started.
 """
 
 from collections.abc import Iterable, Iterator
+from itertools import product
 
 from quorate.services import front
 from quorate.services.blocks.replicated_filesystem import clone_id
@@ -28,7 +30,7 @@ def precedence(whole: Part, devices: Iterable[str]) -> Part:
     """
     moved_last = [service.resources[-1] for service in whole.services if service.volume]
     moved_last += [service.address_resource for service in whole.services if service.address_resource]
-    moved_last += [front.ADDRESS] if whole.backends else []
+    moved_last += _api_addresses(whole)
     return Part(
         constraints=(
             *(advisory(first, device) for device in devices for first in moved_last),
@@ -57,10 +59,17 @@ def _front_moves(whole: Part) -> Iterator[Order]:
     """Places the move of the API address after the moves of services, and before the stops of other programs."""
     clones = (each for each in whole.resources if isinstance(each, Clone) and "promotable" not in each.meta)
     everywhere = {each.id for each in clones if each.meta.get("clone-max") != "1"}
-    for service in whole.services if whole.backends else ():
-        yield from (_stop_after(each, front.ADDRESS, "start") for each in service.resources if each in everywhere)
+    addresses = _api_addresses(whole)
+    if front.PUBLIC_ADDRESS in addresses:
+        yield _stop_after(front.ADDRESS, front.PUBLIC_ADDRESS, "start")
+    for address, service in product(addresses, whole.services):
+        yield from (_stop_after(each, address, "start") for each in service.resources if each in everywhere)
         if moved := service.active_resource if service.volume else service.address_resource:
-            yield _stop_after(front.ADDRESS, moved, "start")
+            yield _stop_after(address, moved, "start")
+
+
+def _api_addresses(whole: Part) -> list[str]:
+    return [each.id for each in whole.resources if each.id in (front.ADDRESS, front.PUBLIC_ADDRESS)]
 
 
 def _stop_after(resource: str, first: str, action: str) -> Order:

@@ -165,6 +165,8 @@ class SqlState:
     """Whether nova-compute has reported lately, by host."""
     servers: Mapping[str, int] = field(default_factory=dict)
     """The number of servers on each compute node that has any."""
+    zones: Mapping[str, str] = field(default_factory=dict)
+    """The availability zone of each compute node that is in one."""
     mapped: frozenset[str] = frozenset()
     """The hosts on which Nova's scheduler starts servers."""
     cinder: frozenset[str] = frozenset()

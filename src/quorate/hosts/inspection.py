@@ -187,6 +187,7 @@ def _sql(found: Mapping[str, Any]) -> SqlState:
         servers=dict(rows.get("servers", ())),
         cinder=frozenset(program for (program,) in rows.get("cinder", ())),
         unfilled=frozenset(name for (name,) in rows.get("unfilled", ())),
+        zones=dict(rows.get("zone", ())),
         mapped=frozenset(host for (host,) in rows.get("mapped", ())),
     )
 

@@ -9,6 +9,7 @@ image               the machines' root file systems (cached)
 guest               the system of a small server for the lab's cloud (cached)
 cache               folders that are built once and then reused
 seed                the files that differ between machines: host name, addresses, keys
+names               DNS names for machines and clients
 switch              settings of Open vSwitch on the machines
 access              the operator's SSH key and configuration for the machines
 machine             one machine: power, console, condition

@@ -22,11 +22,12 @@ def write(spec: LabSpec, folder: Path, config: Path) -> None:
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "quorate-lab", "-f", key)
     public = key.with_suffix(".pub").read_text()
     known, hosts = "", ""
+    user = "" if spec.user else "  User root\n"  # it would have priority over that of the cluster file
     for machine in spec.machines:
         host_key = seed.write(spec, machine.name, folder / machine.name, public)
         known += f"{machine.name} {host_key}\n"
         hosts += f"Host {machine.name}\n  HostName {spec.lab_address(machine.name)}\n"
-        hosts += f"  HostKeyAlias {machine.name}\n  User root\n  IdentityFile {key}\n  IdentitiesOnly yes\n"
+        hosts += f"  HostKeyAlias {machine.name}\n{user}  IdentityFile {key}\n  IdentitiesOnly yes\n"
         hosts += f"  UserKnownHostsFile {folder / 'known_hosts'}\n  StrictHostKeyChecking yes\n"
         # A machine that loses its power closes no connection: without these options, a session to it would never end.
         hosts += "  ConnectTimeout 10\n  ServerAliveInterval 3\n  ServerAliveCountMax 3\n\n"

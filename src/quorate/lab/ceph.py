@@ -117,7 +117,7 @@ class Ceph:
         }
         for nic, network in zip(nics, self._networks, strict=True):
             own = [link.address for link in self._spec.monitors if link.network == network]
-            files |= seed.network_files(nic.name, nic.mac, own)
+            files |= seed.network_files(nic.name, nic.mac, own, self._lab.network(network))
         return files
 
 

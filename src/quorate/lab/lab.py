@@ -24,7 +24,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from quorate.errors import LabError
-from quorate.lab import access, ceph, container, image, kernel
+from quorate.lab import access, ceph, container, image, kernel, names
 from quorate.lab.command import run
 from quorate.lab.duplicate_address import OtherHost
 from quorate.lab.machine import Condition, Machine
@@ -112,6 +112,11 @@ class Lab:
             raise LabError("the lab has no network, as after a reboot", where=str(self.folder), todo="`quorate lab up`")
         self.namespace.enter()
 
+    def resolve_names(self) -> None:
+        """Lets this process and its children resolve the lab's DNS names. It can't start machines afterwards."""
+        if self.exists() and (self.spec.names or self.spec.public_names):
+            names.use(self.folder / "hosts")
+
     # Start, status, removal
 
     def up(self, spec: LabSpec, progress: Progress) -> None:
@@ -135,6 +140,7 @@ class Lab:
                     say(f"{name}: reconnected to {network}")
                     self.namespace.connect(spec, name, network, True)
                 access.write(spec, self.folder, self.ssh_config)
+                (self.folder / "hosts").write_text(names.table(os.uname().nodename, spec.names | spec.public_names))
                 claim(self._memory)
                 for machine in self.machines():
                     machine.prepare()
@@ -450,7 +456,7 @@ def _fixed(spec: LabSpec) -> dict[str, Any]:
 
     It can change from `--bare` to complete and back: its image has the same packages, installed or as files.
     """
-    fixed = spec.model_dump(exclude={"firmware_seconds", "bmc_seconds", "packages", "offline"})
+    fixed = spec.model_dump(exclude={"firmware_seconds", "bmc_seconds", "packages", "offline", "public_names"})
     for machine in fixed["machines"]:
         del machine["software"]
     software = {machine.name: spec.software(machine.name) for machine in spec.machines}

@@ -19,7 +19,7 @@ from typing import Any
 from quorate.errors import LabError
 from quorate.lab.command import run
 from quorate.lab.seed import links_of
-from quorate.lab.spec import LAB_NETWORK, DropSpec, LabSpec, Nodes
+from quorate.lab.spec import LAB_NETWORK, DropSpec, LabSpec, NetworkSpec, Nodes
 
 _CLONE_NEWNET = 0x40000000  # setns(2)
 
@@ -61,15 +61,26 @@ class Namespace:
                 address = clients.get(network, f"{LAB_NETWORK[1]}/{LAB_NETWORK.prefixlen}")
                 self._ip("address", "add", str(address), "dev", bridge)
                 self._ip("link", "set", bridge, "up")
+        for each in spec.networks:
+            self._extend(bridges(spec)[each.name], each)
         for machine in spec.machines:
             self.set_bmc_reachable(spec, machine.name, True)
             for number, link in enumerate(links_of(spec, machine.name)):
                 if (name := tap(spec, machine.name, number)) not in present:
                     self.add_port(name, bridges(spec)[link.network], is_pair=spec.nodes is Nodes.CONTAINERS)
 
+    def _extend(self, bridge: str, network: NetworkSpec) -> None:
+        """Gives a bridge its MTU, and makes it the router between its subnets."""
+        if network.mtu:
+            self._ip("link", "set", bridge, "mtu", str(network.mtu))
+        for address in network.subnets:
+            self._set_address(bridge, str(address), True)
+            run(*self.argv("tee", f"/proc/sys/net/ipv4/conf/{bridge}/forwarding"), input="1\n")
+
     def add_port(self, name: str, bridge: str, *, is_pair: bool) -> None:
         """Adds a tap device or a veth pair to a bridge, unless it exists."""
-        if name in self._masters():
+        mtus = {link["ifname"]: link["mtu"] for link in self.links()}
+        if name in mtus:
             return
         if is_pair:
             self._ip("link", "add", name, "type", "veth", "peer", "name", inner_end(name))
@@ -77,7 +88,7 @@ class Namespace:
                 run(*self.argv("ethtool", "--offload", end, "tx", "off"))
         else:
             self._ip("tuntap", "add", name, "mode", "tap")
-        self._ip("link", "set", name, "master", bridge, "up")
+        self._ip("link", "set", name, "mtu", str(mtus[bridge]), "master", bridge, "up")
 
     def connect(self, spec: LabSpec, machine: str, network: str, connected: bool) -> None:
         """Connects or cuts a machine's link to a network."""

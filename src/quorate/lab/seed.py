@@ -6,13 +6,13 @@ They form a tar file, which is unpacked at every start, before systemd starts. A
 import io
 import resource
 import tarfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from pathlib import Path
 
-from quorate.lab import switch
+from quorate.lab import names, switch
 from quorate.lab.command import run
-from quorate.lab.spec import LAB_NETWORK, TUNNELS, TUNNELS_NETWORK, LabSpec, LinkSpec, Nodes
+from quorate.lab.spec import LAB_NETWORK, TUNNELS, TUNNELS_NETWORK, LabSpec, LinkSpec, NetworkSpec, Nodes
 
 HAPROXY_FILES = 32768
 """Open files that are enough for the HAProxy of a whole cloud."""
@@ -41,7 +41,7 @@ def write(spec: LabSpec, name: str, folder: Path, public_key: str) -> str:
     public_host_key = host_key.with_suffix(".pub").read_text()
     files: dict[str, tuple[str, int]] = {
         "etc/hostname": (f"{name}\n", 0o644),
-        "etc/hosts": (f"127.0.0.1 localhost\n127.0.1.1 {name}\n", 0o644),
+        "etc/hosts": (names.table(name, spec.names), 0o644),
         "etc/ssh/ssh_host_ed25519_key": (host_key.read_text(), 0o600),
         "etc/ssh/ssh_host_ed25519_key.pub": (public_host_key, 0o644),
         "root/.ssh/authorized_keys": (public_key, 0o600),
@@ -50,23 +50,49 @@ def write(spec: LabSpec, name: str, folder: Path, public_key: str) -> str:
         tunnels = IPv4Interface((TUNNELS_NETWORK[11 + spec.index(name)], TUNNELS_NETWORK.prefixlen))
         files |= switch.files(tunnels, "tunnels")
     for number, link in enumerate(links_of(spec, name)):
-        files |= network_files(link.nic, mac(spec, name, number), [link.address] if link.address else [])
+        addresses = [link.address] if link.address else []
+        files |= network_files(link.nic, mac(spec, name, number), addresses, spec.network(link.network))
+    if spec.user:
+        files |= _user(spec.user, public_key)
     if spec.nodes is Nodes.CONTAINERS:
         files |= _within_limits()
     pack(folder / "seed.tar", files)
     return public_host_key.strip()
 
 
-def network_files(nic: str, hardware: str, addresses: Sequence[IPv4Interface]) -> dict[str, tuple[str, int]]:
+def network_files(
+    nic: str, hardware: str, addresses: Sequence[IPv4Interface], network: NetworkSpec | None = None
+) -> dict[str, tuple[str, int]]:
     """The name and the addresses of the interface with this hardware address."""
     match = f"[Match]\nMACAddress={hardware}\n\n"
     lines = "".join(f"Address={address}\n" for address in addresses)
+    more = "".join(_of_network(network, addresses[0])) if network and addresses else ""
     return {
         f"etc/systemd/network/10-{nic}.link": (f"{match}[Link]\nName={nic}\n", 0o644),
         f"etc/systemd/network/10-{nic}.network": (
-            f"{match}[Network]\n{lines}LinkLocalAddressing=no\nIPv6AcceptRA=no\n",
+            f"{match}[Network]\n{lines}LinkLocalAddressing=no\nIPv6AcceptRA=no\n{more}",
             0o644,
         ),
+    }
+
+
+def _of_network(network: NetworkSpec, own: IPv4Interface) -> Iterator[str]:
+    """The sections for the MTU, and for the routes to other subnets."""
+    if network.mtu:
+        yield f"\n[Link]\nMTUBytes={network.mtu}\n"
+    routers = {each.network: each.ip for each in (network.client, *network.subnets)}
+    for other in sorted(routers.keys() - {own.network}) if network.subnets else ():
+        yield f"\n[Route]\nDestination={other}\nGateway={routers[own.network]}\n"
+
+
+def _user(name: str, public_key: str) -> dict[str, tuple[str, int]]:
+    """A user with the operator's key, and sudo without a password."""
+    create = f"-/usr/sbin/useradd --create-home --badname {name}"
+    return {
+        "etc/systemd/system/ssh.service.d/lab.conf": (f"[Service]\nExecStartPre={create}\n", 0o644),
+        "etc/ssh/sshd_config.d/lab.conf": (f"Match User {name}\nAuthorizedKeysFile /etc/ssh/operator.pub\n", 0o644),
+        "etc/ssh/operator.pub": (public_key, 0o644),
+        "etc/sudoers.d/lab": (f'"{name}" ALL=(ALL) NOPASSWD: ALL\n', 0o440),
     }
 
 

@@ -70,6 +70,9 @@ class NetworkSpec(_Spec):
 
     name: str
     client: IPv4Interface
+    mtu: int | None = None
+    subnets: tuple[IPv4Interface, ...] = ()
+    """This host's addresses in further ranges. It routes between all of them."""
 
 
 class MonitorSpec(_Spec):
@@ -116,6 +119,12 @@ class LabSpec(_Spec):
     """Seconds that a BMC takes for an answer."""
     nodes: Nodes = Nodes.KERNELS
     ceph: CephSpec | None = None
+    user: str | None = None
+    """A user with sudo on each machine."""
+    names: dict[str, IPv4Address] = {}
+    """DNS names for machines and clients."""
+    public_names: dict[str, IPv4Address] = {}
+    """DNS names for clients only."""
 
     @property
     def all_networks(self) -> tuple[NetworkSpec, ...]:
@@ -123,6 +132,10 @@ class LabSpec(_Spec):
         tunnels = NetworkSpec(name=TUNNELS, client=IPv4Interface((TUNNELS_NETWORK[1], TUNNELS_NETWORK.prefixlen)))
         has_tunnels = any(machine.has_switch for machine in self.machines)
         return (*self.networks, self.bmc_network, *([tunnels] if has_tunnels else []))
+
+    def network(self, name: str) -> NetworkSpec | None:
+        """The network of that name, if it is one of the cluster's."""
+        return next((each for each in self.networks if each.name == name), None)
 
     def index(self, name: str) -> int:
         """The position of a machine; ValueError if there is none of that name."""

@@ -86,7 +86,8 @@ async def rotate(
         await host.run(*MIGRATE, timeout=MIGRATE_TIMEOUT)
         say(f"{host.name}: credentials are now encrypted with key {promoted.primary}")
 
-    following = promoted.staged(new_key(), without=expendable(promoted, repository.max_keys, view.values(), now))
+    old = expendable(promoted, repository.max_keys, view.values(), now, repository.lifetime)
+    following = promoted.staged(new_key(), without=old)
     save(following)
     removed = await _distribute(hosts, repository, following, view, say)
     return Rotated(following, False, removed)
@@ -133,7 +134,7 @@ async def revoke(
     return fresh
 
 
-def expendable(ring: KeyRing, most: int, state: Iterable[KeysState | None], now: float) -> list[int]:
+def expendable(ring: KeyRing, most: int, state: Iterable[KeysState | None], now: float, lifetime: int = 0) -> list[int]:
     """The keys beyond `most` that no valid token can depend on, known from the time at which their successor was
     written.
     """
@@ -145,7 +146,7 @@ def expendable(ring: KeyRing, most: int, state: Iterable[KeysState | None], now:
         # A reinstalled host has written all its keys later.
         return min(folder[successor].written for folder in folders)
 
-    return [number for number in ring.oldest(most) if folders and superseded(number) <= now - ROTATION]
+    return [number for number in ring.oldest(most) if folders and superseded(number) <= now - max(lifetime, ROTATION)]
 
 
 async def _distribute(hosts: Hosts, repository: KeyRepository, ring: KeyRing, view: View, say: Say) -> tuple[int, ...]:

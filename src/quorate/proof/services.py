@@ -9,6 +9,7 @@ from quorate.proof.evidence.kinds import ADDRESSES, FILESYSTEMS
 from quorate.proof.evidence.pacemaker import FOREVER, REMOTE, Colocation
 from quorate.proof.lint.addresses import floating
 from quorate.proof.lint.resources import PROMOTED
+from quorate.services import front
 
 WATCHES = ("ocf:quorate:links", "ocf:pacemaker:ping", "ocf:heartbeat:ethmonitor")
 """Agents that aren't part of a service: they report the state of links to Pacemaker."""
@@ -54,6 +55,8 @@ def of_design(design: Design, pacemaker: Pacemaker) -> tuple[Service, ...]:
 def _front(pacemaker: Pacemaker, service: ServiceDesign) -> list[str]:
     """The resource for a service's address, and the resources that it must run with."""
     addresses = [primitive.id for primitive, address in floating(pacemaker) if address == service.address]
+    if front.ADDRESS in addresses and front.PUBLIC_ADDRESS in pacemaker.primitives:
+        addresses.append(front.PUBLIC_ADDRESS)
     return addresses + [each.other for each in pacemaker.colocations if each.resource in addresses]
 
 

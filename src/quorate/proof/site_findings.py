@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 
 from quorate.cluster.findings import Path
 from quorate.cluster.loading import DEFAULT, Loaded
-from quorate.cluster.model import Api, Cluster, Use
+from quorate.cluster.model import Api, Cluster, Use, fronts
 from quorate.proof.evidence import Spot
 from quorate.proof.lint.rule import WARNING, Rule, described
 from quorate.proof.lint.run import Finding
@@ -22,11 +22,11 @@ def shared_network(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str
     the nodes' network can connect to SSH, the database and the brokers. An attacker among them needs only a password or
     a fault in one of these programs.
 
-    Fix: Add a network with `uses: [api]` and a `vip`, and remove `api` from this one. This changes the address of all
-    APIs, so plan it with their users.
+    Fix: Add a network with `uses: [api]` and a `vip`. It gets the public address of all APIs, so plan this with their
+    users.
     """
     if any(isinstance(service, Api) for service in cluster.services.declared().values()):
-        for network in cluster.networks.values():
+        for network in fronts(cluster.networks.values())[1:] or cluster.networks.values():
             if Use.API in network.uses and network.uses - {Use.API}:
                 yield ("networks", network.name), f"API clients share {network.name} with the cluster's own traffic"
 

@@ -333,6 +333,8 @@ class KeyRepository:
     hosts: tuple[str, ...]
     max_keys: int
     """The most keys in the folder, including the staged one."""
+    lifetime: int = 0
+    """Seconds for which a token may still need a key after its last use."""
 
     @property
     def secret(self) -> str:
@@ -342,12 +344,20 @@ class KeyRepository:
 
 @dataclass(frozen=True)
 class Endpoint:
-    """An entry in Identity's catalogue. All interfaces have the same URL."""
+    """An entry in Identity's catalogue."""
 
     type: str
     name: str
     description: str
     url: str
+    """For users."""
+    internal_url: str = ""
+    """For services; empty: the same."""
+
+    @property
+    def urls(self) -> dict[str, str]:
+        """By interface."""
+        return {"public": self.url} | dict.fromkeys(("internal", "admin"), self.internal_url or self.url)
 
 
 @dataclass(frozen=True)

@@ -165,6 +165,7 @@ class Site:
 
     def hosts(self) -> Hosts:
         """SSH connections to all hosts, with the site's own `ssh_config` if it exists, else the user's."""
-        endpoints = [Endpoint(name, str(self.cluster.ssh_address(name))) for name in self.cluster.all_hosts]
+        cluster = self.cluster
+        endpoints = [Endpoint(name, str(cluster.ssh_address(name)), cluster.ssh_user) for name in cluster.all_hosts]
         config = self.folder / "ssh_config"
         return Hosts(endpoints, config if config.exists() else None)

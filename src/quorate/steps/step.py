@@ -23,6 +23,7 @@ class Phase(enum.Enum):
     """
 
     PYTHON = "Python"
+    NETWORKS = "Networks"
     USERS = "Users"
     PACKAGES = "Packages"
     STORES = "External stores"

@@ -67,7 +67,7 @@ def _common(cluster: Cluster, password: str, authority: Path, folder: Path) -> S
         "identity": {
             "uri_v3": f"{openstack.public_url(identity.PORT, cluster)}/v3",
             "ca_certificates_file": authority,
-            "region": openstack.REGION,
+            "region": cluster.region,
         },
         "service_available": {
             "glance": bool(services.image),

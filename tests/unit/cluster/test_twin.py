@@ -39,13 +39,13 @@ def test_a_file_that_fits_the_lab_is_unchanged(example: str) -> None:
     assert made.text.encode() == text
 
 
-@pytest.mark.parametrize(("names", "kept"), [("a, b", 2), ("a, b, c", 0)])
-def test_the_lab_has_compute_nodes_if_they_fit(names: str, kept: int) -> None:
+@pytest.mark.parametrize(("names", "changes"), [("a, b", 0), ("a, b, c", 1)])
+def test_the_lab_has_the_compute_nodes_that_fit(names: str, changes: int) -> None:
     services = "{database: , messaging: , identity: , image: , placement: , compute: , network: }"
     text = f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\ncompute-nodes: [{names}]\nservices: {services}\n"
     made = twin(text.encode(), "cloud.yaml")
-    assert len(load(made.text.encode(), "cloud.twin.yaml").compute_nodes) == kept
-    assert len(made.changes) == (0 if kept else 1)
+    assert len(load(made.text.encode(), "cloud.twin.yaml").compute_nodes) == 2
+    assert len(made.changes) == changes
 
 
 def test_values_that_the_lab_lacks_are_removed_and_listed() -> None:
@@ -96,6 +96,6 @@ def test_a_site_with_too_many_nodes_is_refused() -> None:
 def test_without_compute_nodes_provider_networks_are_on_controllers() -> None:
     network = "{gateways: [a], provider_networks: {public: {nic: eno2, on: [a, b], nics: {b: eno3}}}}"
     services = f"{{database: , messaging: , identity: , image: , placement: , compute: , network: {network}}}"
-    text = f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\ncompute-nodes: [a, b, c]\nservices: {services}\n"
+    text = f"cluster: lab\nnodes: ctl[1-5]\ncompute-nodes: [a, b, c]\nservices: {services}\n"
     made = load(twin(text.encode(), "cloud.yaml").text.encode(), "cloud.twin.yaml")
     assert made.provider_interfaces("ctl1") == {"public": "eno2"}

@@ -4,15 +4,14 @@ import dataclasses
 from collections.abc import Mapping
 
 from quorate.cluster.loading import load
-from quorate.cluster.model import Cluster
+from quorate.cluster.model import REGION, Cluster
 from quorate.converge import plan, steps
 from quorate.credentials.keyring import KeyRing
 from quorate.design import work_out
 from quorate.design.model import Design
 from quorate.hosts.facts import CommandOutput, FileState, HostState, KeysState, Revisions, SqlState, UnitState
-from quorate.services.openstack import REGION
 from quorate.steps.data.databases import PLUGIN, password_hash
-from quorate.steps.data.identity import INTERFACES, PROJECT
+from quorate.steps.data.identity import PROJECT
 from quorate.steps.step import Phase, Step
 
 from .settled import MONITOR
@@ -42,7 +41,7 @@ def settled() -> dict[str, HostState]:
         regions=frozenset({REGION}),
         services={each.name: (each.type, each.name, True) for each in DESIGN.endpoints},
         endpoints=frozenset(
-            (each.name, interface, REGION, each.url) for each in DESIGN.endpoints for interface in INTERFACES
+            (each.name, interface, REGION, url) for each in DESIGN.endpoints for interface, url in each.urls.items()
         ),
         projects=frozenset({"admin", PROJECT}),
         roles=frozenset(

@@ -1,6 +1,7 @@
 """Rotations of keys, interrupted at every point. Every host can always read every token."""
 
 import asyncio
+import dataclasses
 import itertools
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -243,3 +244,10 @@ def test_an_unreachable_host_delays_no_revocation(world: World, reached: dict[st
     with pytest.raises(HostError, match=r"^no answer"):
         revoke(world)
     assert world.ring is ring, "nothing changes if no host can be reached"
+
+
+def test_a_key_stays_for_the_lifetime_of_the_sites_tokens(world: World) -> None:
+    world.rotate(NOW)
+    world.written = dict.fromkeys(world.written, LONG_AGO)
+    longer = dataclasses.replace(TOKENS, lifetime=3 * ROTATION)
+    assert asyncio.run(rotation.rotate(Hosts([]), longer, world.ring, world.save, NOW, nothing)).removed == ()

@@ -14,6 +14,7 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
+from tests.certificates import hand_in_public
 from tests.ports import free_port
 
 from quorate.cluster.loading import load
@@ -362,3 +363,29 @@ def test_certificates_of_an_earlier_release_stay_valid_until_their_renewal(folde
     assert set(authority(folder, wanted).settle().renewed) == {"a.pem", "b.pem", "c.pem"}
     for asked in BROKERS.values():
         handshake(folder, "a", asked)
+
+
+@pytest.fixture
+def named(folder: Path) -> Authority:
+    made = authority(folder, WANTED | {"public_api": Names((), ("cloud.example.org",))})
+    made.settle()
+    return made
+
+
+@pytest.mark.parametrize("name", ["cloud.example.org", "*.Example.org"])
+def test_the_public_name_alone_can_have_another_ca(named: Authority, name: str) -> None:
+    handshake(named.folder, "public_api", "cloud.example.org")
+    before = named.read("ca"), named.read("front")
+    hand_in_public(named.folder, name)
+    assert not named.settle().renewed
+    assert named.read("public_api")
+    assert named.public_ca.name == "public_ca.pem"
+    assert (named.read("ca"), named.read("front")) == before
+
+
+@pytest.mark.parametrize("name", ["www.example.org", "*.org", "*.cloud.example.org"])
+def test_a_public_certificate_for_another_name_is_refused(named: Authority, name: str) -> None:
+    hand_in_public(named.folder, name)
+    with pytest.raises(InputError, match=r"isn't valid for cloud\.example\.org") as raised:
+        named.read("public_api")
+    assert raised.value.todo.startswith("Replace the file")

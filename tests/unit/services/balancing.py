@@ -13,6 +13,7 @@ from ipaddress import IPv4Address
 from pathlib import Path
 from typing import Protocol
 
+from tests.certificates import hand_in_public
 from tests.ports import free_port
 from tests.waiting import await_that
 
@@ -120,6 +121,7 @@ class Balancer:
     ) -> None:
         authority = Authority(folder / "tls", {"front": Names((IPv4Address("127.0.0.1"),))}, datetime.now(UTC))
         authority.settle()
+        hand_in_public(authority.folder, cluster.public_name or "unused")
         self._trust = ssl.create_default_context(cafile=str(authority.ca))
         self.port, self._statistics = free_port(), free_port()
         addresses = {f"s{number}": server.address for number, server in enumerate(servers)}
@@ -131,6 +133,7 @@ class Balancer:
         text = text.replace(front.SOCKET, str(self.socket))
         text = plain_servers.add(text, {server.address for server in plain})
         text = text.replace(front.CERTIFICATE, str(folder / "tls/front.pem"))
+        text = text.replace(front.PUBLIC_CERTIFICATE, str(folder / "tls/public_api.pem"))
         text = text.replace(front.INTERNAL_CA, str(self.trusted))
         text = text.replace(f"10.20.0.11:{front.STATISTICS_PORT}", f"{NETWORK}:{self._statistics}")
         text = text.replace(f"127.0.0.1:{front.STATISTICS_PORT}", f"127.0.0.1:{self._statistics}")

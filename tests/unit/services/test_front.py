@@ -4,6 +4,7 @@ import contextlib
 import re
 import resource
 import socket
+import ssl
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -331,3 +332,15 @@ def test_memcached_listens_on_the_addresses_in_the_design(cluster: Cluster, tmp_
     assert {each.address for each in part.listeners["ctl3"]} == set(words[words.index("-l") + 1].split(","))
     assert words[words.index("-U") + 1] == "0", "no UDP, which can be used for amplification attacks"
     assert memcached.servers(cluster, ("ctl1", "ctl3")) == ("10.20.0.11:11211", "10.20.0.13:11211")
+
+
+@pytest.mark.needs("haproxy")
+def test_one_address_has_a_certificate_for_users_and_one_for_services(tmp_path: Path) -> None:
+    text = b"cluster: a\nnodes: ctl[1-3]\nservices: {database: , identity: }\n"
+    cluster = load(text + b"networks: {management: {fqdn: cloud.example.org}, storage: }", "a.yaml")
+    with contextlib.closing(Server()) as server, contextlib.closing(Balancer(tmp_path, cluster, [server])) as balancer:
+        assert balancer.ask().endswith(b"ok")
+        user = ssl.create_default_context(cafile=tmp_path / "tls/public_ca.pem")
+        plain = socket.create_connection(("127.0.0.1", balancer.port))
+        with user.wrap_socket(plain, server_hostname="cloud.example.org") as connection:
+            assert connection.getpeercert()["subjectAltName"] == (("DNS", "cloud.example.org"),)

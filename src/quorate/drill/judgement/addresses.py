@@ -4,6 +4,7 @@ These are the cluster's addresses that move, and the floating IP of the first se
 """
 
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 from ipaddress import IPv4Address
 
@@ -20,7 +21,7 @@ from quorate.drill.server import first
 from quorate.drill.server.first import FirstServer
 from quorate.drill.spec import Drill, active_host
 from quorate.live.state import State
-from quorate.services import network
+from quorate.services import front, network
 from quorate.services.blocks import floating_address
 from quorate.services.parts import Primitive
 
@@ -52,12 +53,20 @@ def addresses(design: Design) -> Mapping[str, ServiceDesign]:
                     volume=None,
                 ),
             )
+    for address, name in moving.items():
+        if name == front.PUBLIC_ADDRESS:
+            like = found[front.ADDRESS]
+            found[name] = replace(
+                like, name=name, address=IPv4Address(address), resources=(name,), active_resource=name
+            )
     return found
 
 
 def probes(drill: Drill, like: Mapping[str, ProbeContext]) -> Mapping[str, Address]:
     """A probe for each address of the probed services. `like` has the places of the services' own probes."""
     probed = {str(place.service.address): place for place in like.values()}
+    if (public := drill.cluster.public_front) and (api := probed.get(str(drill.cluster.front.ip))):
+        probed[str(public.ip)] = api
     found = {
         name: Address(_place(drill, service, probed[str(service.address)]))
         for name, service in addresses(drill.design).items()

@@ -6,6 +6,7 @@ files        its part for files
 sql          its part for the database
 logins       tests accounts at the services of a node
 ceph_access  tests keys and pools of Ceph
+paths        tests the MTU of networks, and DNS names
 domains      lists the servers in libvirt
 survey       reads the state of a node that other tools installed, for `quorate check`
 diagnostics  collects the journal and Pacemaker's inputs after a failed drill

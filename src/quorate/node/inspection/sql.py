@@ -98,6 +98,8 @@ def queries(
         is_up = f"NOT forced_down AND ABS(TIMESTAMPDIFF(SECOND, {seen}, UTC_TIMESTAMP())) <= {DOWN_AFTER}"
         rows += [
             f"'mapped', host) FROM `{schema}`.host_mappings",
+            f"'zone', host, value) FROM `{schema}`.aggregate_hosts JOIN `{schema}`.aggregate_metadata "
+            "USING (aggregate_id) WHERE `key` = 'availability_zone'",
             f"'hypervisor', host, {is_up}) FROM `{schema}`.services WHERE `binary` = 'nova-compute' AND NOT deleted",
             f"'servers', host, COUNT(*)) FROM `{schema}`.instances WHERE host <> '' AND NOT deleted GROUP BY host",
         ]

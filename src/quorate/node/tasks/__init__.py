@@ -1,7 +1,7 @@
 """Programs that make one change for a command. Each is sent for one run.
 
 catalogue         registers services, endpoints and accounts in Identity
-compute_services  removes compute nodes from Nova and Placement
+compute_services  puts compute nodes into zones, or removes them from Nova and Placement
 network_caches    makes Nova read the addresses of servers from Neutron again
 own_files         removes a site's own files that have left its folder
 keys              writes and removes Keystone's keys

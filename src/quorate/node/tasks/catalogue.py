@@ -7,8 +7,8 @@ names. So it can be interrupted at any point and run again.
 Request:
     patience: seconds to wait until the API answers
     password: the password of the user `admin`
-    region: the name of the region
-    services: each with type, name, description and url
+    region: the name of the region, for services
+    services: each with type, name, description, and urls by interface
     accounts: each with name, password, roles in the project `service`, and those of its roles that are revoked. One
         with a domain is in that, and has its roles for it. The roles in `user_roles` are created
     removed: names of accounts that are deleted
@@ -33,7 +33,6 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import Any
 
 
-INTERFACES = ("public", "internal", "admin")
 DOMAIN, PROJECT = "default", "service"
 ROOT = "/v3"
 TIMEOUT = 30.0  # for one request
@@ -116,7 +115,7 @@ def main() -> None:
 def register(identity: Identity, request: Mapping[str, Any], done: list[str]) -> None:
     """Registers everything. Services come first, then the project, roles and accounts."""
     services = {(each["type"], each["name"]): each for each in identity.get("/services")["services"]}
-    endpoints = identity.get(f"/endpoints?region_id={request['region']}")["endpoints"]
+    endpoints = identity.get(f"/endpoints?region_id={request['region']}")["endpoints"] if request["services"] else []
     for wanted in request["services"]:
         existing = services.get((wanted["type"], wanted["name"]))
         service(identity, wanted, existing, request["region"], endpoints, done)
@@ -151,11 +150,11 @@ def service(
     elif not existing["enabled"]:
         identity.change("PATCH", f"/services/{existing['id']}", {"service": {"enabled": True}})
         done.append(f"service {wanted['name']} enabled")
-    for interface in INTERFACES:
+    for interface, url in wanted["urls"].items():
         own = [each for each in endpoints if (each["service_id"], each["interface"]) == (existing["id"], interface)]
-        if any(each["url"] == wanted["url"] and each["enabled"] for each in own):
+        if any(each["url"] == url and each["enabled"] for each in own):
             continue
-        body = {"interface": interface, "region_id": region, "url": wanted["url"], "enabled": True}
+        body = {"interface": interface, "region_id": region, "url": url, "enabled": True}
         if own:
             identity.change("PATCH", f"/endpoints/{own[0]['id']}", {"endpoint": body})
         else:

@@ -1,14 +1,15 @@
-"""Removes hypervisors from Nova and Placement through their APIs: JSON request on stdin, JSON answer on stdout.
+"""Changes hypervisors in Nova and Placement through their APIs: JSON request on stdin, JSON answer on stdout.
 
 It uses the address of all clients, by TLS. What is removed already is no error, so it can be interrupted and run again.
-Nova itself refuses to delete a host with servers.
+Nova itself refuses to delete a host with servers, or to change its zone.
 
 Request:
     patience: seconds to wait until the APIs answer
     authority: the path of the CA of their certificate
     identity, compute, placement: their URLs
     password: the password of the user `admin`
-    hosts: the names of the hypervisors
+    zones: the availability zones of hypervisors, by their names
+    hosts: the names of the hypervisors to remove
     delete: whether to delete them; otherwise Nova only starts no new servers there
 Answer: done, a list of changes; after a failure also error, a sentence. Neither contains a password.
 """
@@ -28,6 +29,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
     from collections.abc import Mapping
     from typing import Any
+
 
 VERSIONS = {"compute": "compute 2.53"}
 """The first in which a service has an ID that is unique in all cells."""
@@ -91,6 +93,24 @@ def reason(text: bytes) -> str:
         return ""
 
 
+def place(cloud: Cloud, zones: Mapping[str, str]) -> None:
+    """Puts each host into the aggregate with the name of its zone. Other aggregates are the operator's."""
+
+    def post(path: str, body: object) -> Any:
+        return cloud.ask("compute", "POST", f"/v2.1/os-aggregates{path}", body)[1]["aggregate"]
+
+    listed = cloud.ask("compute", "GET", "/v2.1/os-aggregates")[1]["aggregates"]
+    own = {each["name"]: each for each in listed if each["name"] == each["availability_zone"]}
+    for host, zone in zones.items():
+        if zone not in own:
+            own[zone] = post("", {"aggregate": {"name": zone, "availability_zone": zone}})
+        for name, each in own.items():
+            if name != zone and host in each.get("hosts", ()):
+                post(f"/{each['id']}/action", {"remove_host": {"host": host}})
+        if host not in own[zone].get("hosts", ()):
+            post(f"/{own[zone]['id']}/action", {"add_host": {"host": host}})
+
+
 def remove(cloud: Cloud, host: str, done: list[str], *, delete: bool) -> None:
     """Disables or deletes a host's service in Nova. Then Placement has nothing left to give there."""
     name = urllib.parse.quote(host)
@@ -120,7 +140,9 @@ def main() -> None:
     try:
         cloud = Cloud(request)
         cloud.log_in(request["password"])
-        for host in request["hosts"]:
+        if zones := request.get("zones"):
+            place(cloud, zones)
+        for host in request.get("hosts", ()):
             remove(cloud, host, done, delete=request["delete"])
     except (Failed, OSError) as error:
         print(json.dumps({"error": str(error), "done": done}))

@@ -32,7 +32,18 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Interface
 
 from quorate.cluster.facility import Kind, Need
-from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Image, Messaging, Network, NetworkService, Use
+from quorate.cluster.model import (
+    Api,
+    BlockStorage,
+    Cluster,
+    Database,
+    Image,
+    Messaging,
+    Network,
+    NetworkService,
+    Use,
+    fronts,
+)
 from quorate.cluster.schema import DEPENDS_ON
 from quorate.design.model import Design
 from quorate.proof.dependencies.cutsets import cut_sets
@@ -42,6 +53,7 @@ from quorate.services.blocks import links
 from quorate.services.blocks.replicated_filesystem import clone_id
 from quorate.services.database.mariadb import ADDRESS
 from quorate.services.front import ADDRESS as FRONT
+from quorate.services.front import PUBLIC_ADDRESS
 from quorate.services.network import ovn
 from quorate.services.network.chassis import gateways_needed
 from quorate.services.parts import Location, Primitive
@@ -148,9 +160,9 @@ class Builder(Hardware):
 
     def chassis(self, name: str, kind: str, hosts: Sequence[str], needed: int = 1) -> str:
         """Some of these hosts are needed, with their links for tunnels. They need neither quorum nor fencing."""
-        internal = self.cluster.networks_for(Use.SSH)[0].name
+        networks = dict.fromkeys(self.cluster.carrier(use).name for use in (Use.SSH, Use.TUNNEL))
         for host in hosts:
-            children = [self.alive(host), self.link(host, internal)]
+            children = [self.alive(host), *(self.link(host, each) for each in networks)]
             self.left[name, host] = self.gate(f"chassis {host}", f"{host} is unreachable", children)
         lost = [self.left[name, host] for host in hosts]
         words = f"no {kind} is left" if needed == 1 else f"no two {kind}s are left, and one alone doesn't take over"
@@ -260,8 +272,16 @@ class Builder(Hardware):
         """The API address, with its load balancer, on any node that can hold it."""
         if BALANCED in self.gates:
             return BALANCED
-        network = self.cluster.networks_for(Use.API)[0]
+        network, *others = fronts(self.cluster.networks.values())
         children = [*self.address("front", "the API address", FRONT, network), *self._gateway(network)]
+        for public in others:  # usually on the same node
+            children += [
+                *self.address(PUBLIC_ADDRESS, "the public address", PUBLIC_ADDRESS, public),
+                *self._gateway(public),
+            ]
+            for node in self.active["front"]:
+                either = [self.left[each, node] for each in ("front", PUBLIC_ADDRESS)]
+                self.left["front", node] = self.gate(f"left fronts {node}", f"an API address leaves {node}", either)
         return self.gate(BALANCED, "the API address is down", children)
 
     def address(self, name: str, words: str, resource: str, network: Network) -> Iterator[str]:
@@ -331,8 +351,10 @@ def _undeclared(cluster: Cluster) -> Iterator[str]:
         if missing:
             yield description.format(", ".join(missing))
     for network in cluster.networks.values():
-        if any(not node.links[network.name].via for node in nodes):
+        if any(not node.links[network.name].via for node in nodes if network.name in node.links):
             yield f"the switches of network {network.name} (`via` of its links)"
+        if network.subnets:
+            yield f"the routers between the subnets of {network.name}"
     for part in cluster.facility.of_kind(Kind.SWITCH, Kind.ROUTER):
         if "power" not in part.needs:
             yield f"the power supply of {part.kind} {part.name}"

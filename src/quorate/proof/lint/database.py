@@ -128,6 +128,8 @@ def both_servers_are_configured_alike(evidence: Evidence) -> Found:
     seen: list[tuple[HostFacts, dict[str, str]]] = []
     for host, found in servers(evidence):
         plain = {name: text for name, (text, _) in found.items() if name not in own}
+        if "log_bin" in plain and plain.get("wsrep_on", "").lower() in ("on", "1"):
+            plain["log_bin"] = ""  # each server has its own logs
         if seen and plain != seen[0][1]:
             names = sorted(name for name in {*plain, *seen[0][1]} if plain.get(name) != seen[0][1].get(name))
             yield Hit(

@@ -26,7 +26,7 @@ from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.programs import HANG_TIMER
-from quorate.services.parts import Endpoint, Part, join
+from quorate.services.parts import Part, join
 
 NAME = "block-storage"
 PORT = 8776
@@ -65,7 +65,6 @@ def blueprint(block_storage: BlockStorage, cluster: Cluster) -> Part:
 
 def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
     migrate, revisions = ("cinder-manage", "db", "sync"), f"{PACKAGES}/db/migrations/versions"
-    url = f"{openstack.public_url(PORT, cluster)}/v3"
     store, in_ceph = block_storage.store, "volumes" in cluster.ceph_uses
     return Service(
         name=NAME,
@@ -102,7 +101,7 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "cinder", block_storage.on, migrate, "cinder", revisions),),
-        endpoints=(Endpoint("block-storage", "cinder", "Block storage", url),),
+        endpoints=(openstack.endpoint("block-storage", "cinder", "Block storage", PORT, cluster, "/v3"),),
         accounts=(openstack.account(NAME, "cinder", is_admin=True),),
     )
 
@@ -118,6 +117,7 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
             "host": cluster.name,
             "auth_strategy": "keystone",
             "glance_ca_certificates_file": openstack.CA,
+            **openstack.with_public_endpoints(cluster, glance_catalog_info="image:glance:internalURL"),
             "glance_num_retries": openstack.RETRY_FOR,
             "enabled_backends": Default(name),
             # Seconds between two measurements of the free space. With LVM, each starts Python four times.
@@ -133,7 +133,8 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
         "database": openstack.sql(NAME, "cinder", cluster),
         "keystone_authtoken": openstack.authtoken(NAME, "cinder", cluster),
         "service_user": openstack.service_user(NAME, "cinder", cluster) | {"send_service_user_token": "true"},
-        "nova": openstack.service_user(NAME, "cinder", cluster),
+        "nova": openstack.service_user(NAME, "cinder", cluster)
+        | openstack.with_public_endpoints(cluster, interface="internal"),
         **key_manager.client(cluster),
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_concurrency": {"lock_path": "/run/cinder"},

@@ -21,7 +21,7 @@ from quorate.services.compute import after_restore, console
 from quorate.services.declaration import Declaration
 from quorate.services.messaging import rabbitmq
 from quorate.services.openstack import Program, Service, Settings
-from quorate.services.parts import Cell, Endpoint, Part, Secret, join
+from quorate.services.parts import Cell, Part, Secret, join
 
 NAME = "compute"
 PORT, METADATA_PORT = 8774, 8775
@@ -84,7 +84,7 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
             replace(cell0, cell=first),
             replace(cell1, cell=second),
         ),
-        endpoints=(Endpoint("compute", "nova", "Compute", f"{openstack.public_url(PORT, cluster)}/v2.1"),),
+        endpoints=(openstack.endpoint("compute", "nova", "Compute", PORT, cluster, "/v2.1"),),
         accounts=(openstack.account(NAME, "nova", is_admin=True),),
     )
     return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
@@ -125,7 +125,7 @@ def settings(cluster: Cluster) -> Settings:
         "keystone_authtoken": openstack.authtoken(NAME, "nova", cluster),
         "service_user": user | {"send_service_user_token": "true"},
         "placement": user | openstack.REPEATED,
-        "glance": {"cafile": openstack.CA, "region_name": openstack.REGION, "num_retries": openstack.RETRY_FOR},
+        "glance": {"cafile": openstack.CA, "region_name": cluster.region, "num_retries": openstack.RETRY_FOR},
         "neutron": user
         | openstack.REPEATED
         | {
@@ -133,7 +133,9 @@ def settings(cluster: Cluster) -> Settings:
             # Neutron's metadata agents sign their requests with it. Without it, anyone could ask for any instance.
             "metadata_proxy_shared_secret": (Secret("compute-metadata"),),
         },
-        "cinder": user | {"os_region_name": openstack.REGION},
+        "cinder": user
+        | {"os_region_name": cluster.region}
+        | openstack.with_public_endpoints(cluster, catalog_info="volumev3::internalURL"),
         "cache": openstack.cache(cluster),
         # On every node. The brokers distribute the work among all of them.
         "conductor": {"workers": Default("2")},

@@ -47,10 +47,12 @@ nova-compute warns if it finds an address of one."""
 def blueprint(cluster: Cluster) -> Part:
     """The programs on all compute nodes."""
     hosts = tuple(cluster.compute_nodes)
+    nova, moves = join(_nova(host, cluster) for host in hosts), migration.files(LIBVIRT, cluster)
     programs = Part(
         packages=dict.fromkeys(hosts, PACKAGES),
-        files={host: _files(host, cluster) for host in hosts},
+        files={host: _files((*nova.files[host], *moves[host]), cluster) for host in hosts},
         units=dict.fromkeys(hosts, UNITS),
+        problems=nova.problems,
     )
     return join([chassis.blueprint(hosts, cluster), programs, *_clients(hosts, cluster)])
 
@@ -77,13 +79,12 @@ def _clients(hosts: tuple[str, ...], cluster: Cluster) -> Iterator[Part]:
         )
 
 
-def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
+def _files(own: tuple[File, ...], cluster: Cluster) -> tuple[File, ...]:
     return (
         File(openstack.CA, (Secret("tls-ca"),)),
         File(ovn.CERTIFICATE, (Secret(ovn.SECRET),), mode=0o600),
         *console.qemu_files(LIBVIRT),
-        *_nova(host, cluster),
-        *migration.files(host, LIBVIRT, cluster),
+        *own,
         messaging.FAILOVER,
         launcher(PROGRAM, "patches/compute_node", restarts=(COMPUTE,)),
         File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
@@ -92,34 +93,43 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
     )
 
 
-def _nova(host: str, cluster: Cluster) -> tuple[File, ...]:
-    """nova.conf, and the site's own files for Nova. The controllers' blueprint reports the problems in own settings."""
+def _nova(host: str, cluster: Cluster) -> Part:
+    """nova.conf, and the site's own files for Nova. The controllers' blueprint reports the service's problems."""
     assert cluster.services.compute, "the checks of the cluster file require it for compute nodes"
     service = Service(compute.NAME, "nova", compute.CONFIG, settings(host, cluster), programs=(), messaging=True)
-    main, more, _ = openstack.configuration(service, (COMPUTE,), cluster)
+    main, more, problems = openstack.configuration(service, (COMPUTE,), cluster, host)
     taken = {file.path for file in (*main, *more)}
     own, _ = own_files.files(compute.NAME, cluster.services.compute, "nova", (COMPUTE,), taken)
-    return (own_files.listing(compute.NAME, (*more, *own), (COMPUTE,)), *main, *more, *own)
+    listing = own_files.listing(compute.NAME, (*more, *own), (COMPUTE,))
+    return Part(files={host: (listing, *main, *more, *own)}, problems=problems)
 
 
 def settings(host: str, cluster: Cluster) -> Settings:
     """The sections of nova.conf."""
-    shared = compute.settings(cluster)
+    shared, node = compute.settings(cluster), cluster.compute_nodes[host]
     return {
         "DEFAULT": {
             **shared["DEFAULT"],
             "compute_driver": Default("libvirt.LibvirtDriver"),
             "my_ip": str(cluster.internal_address(host)),
             "resume_guests_state_on_host_boot": Default("true"),
+            **({} if node.reserved_memory is None else {"reserved_host_memory_mb": str(node.reserved_memory >> 20)}),
         },
         # The same account, without the secret of the metadata agents.
         "neutron": shared["placement"],
         "libvirt": migration.settings(host, cluster)
+        | _processor(node.cpu_model)
         | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
         **key_manager.client(cluster),
         "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},
     }
+
+
+def _processor(model: str | None) -> dict[str, str]:
+    if model in ("host-model", "host-passthrough"):
+        return {"cpu_mode": str(model), "cpu_models": ""}
+    return {"cpu_mode": "custom", "cpu_models": model} if model else {}
 
 
 def metadata_settings(cluster: Cluster) -> Settings:
@@ -136,7 +146,7 @@ def metadata_settings(cluster: Cluster) -> Settings:
             "metadata_proxy_shared_secret": (Secret("compute-metadata"),),
         },
         "ovs": {"ovsdb_connection": "unix:/run/openvswitch/db.sock"},
-        "ovn": {name: value for name, value in databases.items() if not name.startswith("ovn_nb_")},
+        "ovn": {name: value for name, value in databases.items() if not name.startswith(("ovn_nb_", "dns_"))},
         "oslo_concurrency": {"lock_path": "/run/neutron"},
     }
 

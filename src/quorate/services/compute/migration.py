@@ -12,7 +12,7 @@ don't matter, and Nova's key opens no other account.
 
 import uuid
 
-from quorate.cluster.model import Cluster
+from quorate.cluster.model import Cluster, Use
 from quorate.services.blocks.own_settings import Default
 from quorate.services.parts import File, Secret, Unit
 
@@ -28,35 +28,41 @@ HEAD = "# Written by Quorate from the cluster file."
 
 def settings(host: str, cluster: Cluster) -> dict[str, str]:
     """The options of Nova's `[libvirt]`. Names of hosts needn't resolve."""
-    address = str(cluster.internal_address(host))
+    address = _address(host, cluster)
     return {
         "live_migration_scheme": Default("tls"),
         "live_migration_with_native_tls": Default("true"),
         "live_migration_inbound_addr": Default(address),
+        **({"migration_inbound_addr": address} if cluster.networks_for(Use.MIGRATION) else {}),
         # Slows a server down that changes its memory faster than the network can copy it.
         "live_migration_permit_auto_converge": Default("true"),
     }
 
 
-def files(host: str, libvirt: str, cluster: Cluster) -> tuple[File, ...]:
-    """The files of a compute node. `libvirt` is the unit."""
-    return (*_tls(host, libvirt, cluster), *_ssh(host, cluster))
+def files(libvirt: str, cluster: Cluster) -> dict[str, tuple[File, ...]]:
+    """The files by compute node. `libvirt` is the unit. All share one copy of each list of hosts."""
+    hosts = cluster.compute_nodes
+    allowed = "".join(f'    "O=Quorate,CN=hypervisor-{name}",\n' for name in hosts)
+    addresses = ",".join(_address(name, cluster) for name in hosts)
+    return {host: (*_tls(host, libvirt, allowed, cluster), *_ssh(host, addresses, cluster)) for host in hosts}
 
 
-def _tls(host: str, libvirt: str, cluster: Cluster) -> tuple[File, ...]:
+def _address(host: str, cluster: Cluster) -> str:
+    return str(cluster.address_for(Use.MIGRATION, host))
+
+
+def _tls(host: str, libvirt: str, allowed: str, cluster: Cluster) -> tuple[File, ...]:
     ca, pair, restarts = (Secret("internal-ca"),), (Secret(f"internal-hypervisor-{host}"),), (libvirt,)
-    allowed = "".join(f'    "O=Quorate,CN=hypervisor-{name}",\n' for name in cluster.compute_nodes)
     daemon = f"""\
 {HEAD} The other settings are libvirt's defaults.
 # The default comes from the firmware. No server can move between two hosts that have the same.
 host_uuid = "{uuid.uuid5(uuid.NAMESPACE_DNS, f"libvirt.{host}.{cluster.name}")}"
 tls_allowed_dn_list = [
-{allowed}]
 """
-    socket = f"[Socket]\nListenStream=\nListenStream={cluster.internal_address(host)}:{TLS_PORT}\nFreeBind=yes\n"
+    socket = f"[Socket]\nListenStream=\nListenStream={_address(host, cluster)}:{TLS_PORT}\nFreeBind=yes\n"
     sides = ("server", "client")
     return (
-        File("/etc/libvirt/libvirtd.conf", (daemon,), restarts=restarts),
+        File("/etc/libvirt/libvirtd.conf", (daemon, allowed, "]\n"), restarts=restarts),
         File(f"/etc/systemd/system/{TLS_SOCKET}.d/quorate.conf", (socket,), restarts=(TLS_SOCKET,)),
         File("/etc/pki/CA/cacert.pem", ca, restarts=restarts),
         # Nova's own process connects only to the local libvirt, which is the client of the other host.
@@ -71,11 +77,10 @@ tls_allowed_dn_list = [
     )
 
 
-def _ssh(host: str, cluster: Cluster) -> tuple[File, ...]:
-    addresses = [str(cluster.internal_address(name)) for name in cluster.compute_nodes]
+def _ssh(host: str, addresses: str, cluster: Cluster) -> tuple[File, ...]:
     server = f"""\
 {HEAD}
-ListenAddress {cluster.internal_address(host)}:{SSH_PORT}
+ListenAddress {_address(host, cluster)}:{SSH_PORT}
 HostKey {FOLDER}/host_key
 AuthorizedKeysFile {FOLDER}/authorized_keys
 AuthenticationMethods publickey
@@ -84,9 +89,7 @@ UsePAM no
 PidFile none
 Subsystem sftp internal-sftp
 """
-    client = f"""\
-{HEAD}
-Match localuser nova host {",".join(addresses)}
+    client = f"""
     Port {SSH_PORT}
     IdentityFile {FOLDER}/client_key
     IdentitiesOnly yes
@@ -94,14 +97,16 @@ Match localuser nova host {",".join(addresses)}
     GlobalKnownHostsFile {FOLDER}/known_hosts
     StrictHostKeyChecking yes
 """
-    permitted = (f'restrict,from="{",".join(addresses)}" ', Secret("internal-ssh-client.pub"), "\n")
+    permitted = ('restrict,from="', addresses, '" ', Secret("internal-ssh-client.pub"), "\n")
     return (
         File(f"{FOLDER}/sshd_config", (server,), restarts=(SSH,)),
         File(f"{FOLDER}/host_key", (Secret("internal-ssh-host"),), 0o640, (SSH,), group="nova"),
         File(f"{FOLDER}/client_key", (Secret("internal-ssh-client"),), 0o640, group="nova"),
         File(f"{FOLDER}/authorized_keys", permitted),
         File(f"{FOLDER}/known_hosts", ("migration ", Secret("internal-ssh-host.pub"), "\n")),
-        File("/etc/ssh/ssh_config.d/quorate-migration.conf", (client,)),
+        File(
+            "/etc/ssh/ssh_config.d/quorate-migration.conf", (f"{HEAD}\nMatch localuser nova host ", addresses, client)
+        ),
         File(f"/etc/systemd/system/{SSH}", (SSH_UNIT,), restarts=(SSH,)),
     )
 

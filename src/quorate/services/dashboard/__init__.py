@@ -116,6 +116,7 @@ def settings(cluster: Cluster) -> Text:
     declared, database = cluster.services.declared(), cluster.services.database
     assert database, "the checks of the cluster file require a database for every API"
     home = '\nHORIZON_CONFIG["user_home"] = "/project/images/"  # the overview is of Compute, which there is none of'
+    internal = '\nOPENSTACK_ENDPOINT_TYPE = "internalURL"' if cluster.has_public_endpoints else ""
     return (
         f"""\
 # Written by Quorate from the cluster file.
@@ -145,7 +146,7 @@ SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
 ALLOWED_HOSTS = ["*"]
 # For images. /tmp is in memory.
 FILE_UPLOAD_TEMP_DIR = "/var/tmp"
-OPENSTACK_KEYSTONE_URL = "{openstack.public_url(5000, cluster)}/v3"
+OPENSTACK_KEYSTONE_URL = "{openstack.internal_url(5000, cluster)}/v3"{internal}
 OPENSTACK_SSL_CACERT = "{CA}"
 OPENSTACK_API_VERSIONS = {{"identity": 3}}
 LOGGING = {{

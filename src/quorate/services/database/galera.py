@@ -205,8 +205,9 @@ def binary_log(host: str, database: Database) -> str:
     The name has the host, because a place in a log must never be taken for one in the log of another server. `marks`
     finds the same place there. For that, statements that only one server has executed have a domain of their own.
     """
+    name = f"{mariadb.LOG}-{host}".replace(".", "_")  # MariaDB would take the domain for a file extension
     return f"""\
-{mariadb.binary_log(database, f"{mariadb.LOG}-{host}")}\
+{mariadb.binary_log(database, name)}\
 log-slave-updates              = ON
 wsrep-gtid-mode                = ON
 wsrep-gtid-domain-id           = {marks.SHARED}

@@ -7,6 +7,9 @@ exception for servers of an earlier release that are still to be restarted.
 Every HAProxy listens on the address, even on nodes without it (`transparent`). So a takeover moves the address and
 starts no program. If HAProxy rejects a configuration, this shows on all nodes at once, not in the next takeover.
 
+Users may have an address or a name of their own, with another certificate. That address prefers the node with the
+internal one, so that one failure of three moves them, not two. It moves alone if only its network fails.
+
 The effect of a failed server on clients:
 
     connection refused   none: the request goes to another server. That is safe, because nothing was sent yet.
@@ -32,7 +35,7 @@ answer every request.
 plain_servers  API servers that HAProxy still reaches without TLS
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Interface
 
 from quorate import node
@@ -61,6 +64,7 @@ from quorate.services.parts import (
 
 NAME = "front"
 ADDRESS = f"{NAME}-address"
+PUBLIC_ADDRESS = "public-address"
 BALANCER = f"{NAME}-balancer"
 BALANCERS = f"{BALANCER}-clone"
 UNIT = "haproxy.service"
@@ -69,6 +73,7 @@ CONFIGURATION = "/etc/quorate/haproxy.cfg"
 """Not Debian's path: that is a conffile, and a package upgrade would ask what to do with our changes."""
 VALIDATOR = ("haproxy", "-c", "-f", CONFIGURATION)
 CERTIFICATE = "/etc/quorate/tls/front.pem"
+PUBLIC_CERTIFICATE = "/etc/quorate/tls/public_api.pem"
 INTERNAL_CA = "/etc/quorate/tls/internal-ca.pem"
 """The CA of MariaDB and the API servers."""
 HOLD = "/usr/lib/quorate/hold_requests.lua"
@@ -90,7 +95,7 @@ def blueprint(
     return join(
         [
             _balancers(cluster),
-            *([balanced_address(ADDRESS, cluster.front, cluster, drains=True), _drain(cluster)] if backends else []),
+            *(_addresses(cluster) if backends else ()),
             Part(
                 packages=dict.fromkeys(hosts, ("haproxy",)),
                 files={host: _files(host, cluster, backends, balancing.get(host, ())) for host in hosts},
@@ -101,10 +106,19 @@ def blueprint(
     )
 
 
-def _drain(cluster: Cluster) -> Part:
+def _addresses(cluster: Cluster) -> Iterator[Part]:
+    for resource, address in ((ADDRESS, cluster.front), (PUBLIC_ADDRESS, cluster.public_front)):
+        if address:
+            yield balanced_address(resource, address, cluster, drains=True)
+            yield _drain(resource, address, cluster)
+    if cluster.public_front:  # less than the stickiness: no address moves only for this
+        yield Part(constraints=(Colocation(f"{PUBLIC_ADDRESS}-with-{ADDRESS}", PUBLIC_ADDRESS, ADDRESS, score="100"),))
+
+
+def _drain(resource: str, address: IPv4Interface, cluster: Cluster) -> Part:
     """Lets requests end before planned work moves the address."""
     nodes = ",".join(str(link.address.ip) for each in cluster.nodes.values() for link in each.links.values())
-    files = before_stop(ADDRESS, "drain_address", SOCKET, str(cluster.front.ip), nodes)
+    files = before_stop(resource, "drain_address", SOCKET, str(address.ip), nodes)
     return Part(files=dict.fromkeys(cluster.nodes, files))
 
 
@@ -153,8 +167,10 @@ def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections:
         File(INTERNAL_CA, (Secret("internal-ca"),), restarts=(UNIT,)),
         File(END, (node.source("units/end_requests.lua"),), restarts=(UNIT,)),
     )
+    public = File(PUBLIC_CERTIFICATE, (Secret("tls-public_api"),), mode=0o600, restarts=(UNIT,))
     return (
         *(for_http if backends else ()),
+        *((public,) if cluster.has_public_endpoints else ()),
         *((File(HOLD, (node.source("units/hold_requests.lua"),), restarts=(UNIT,)),) if _any_moves(backends) else ()),
         File(CONFIGURATION, (configuration(host, cluster, backends, sections),), restarts=(UNIT,)),
         File(f"/etc/systemd/system/{UNIT}.d/quorate.conf", (DROP_IN,)),
@@ -168,12 +184,25 @@ def _any_moves(backends: tuple[Backend, ...]) -> bool:
 
 def _listeners(host: str, cluster: Cluster, backends: tuple[Backend, ...]) -> tuple[Listener, ...]:
     internal = str(cluster.internal_address(host))
-    ports = {each.port: Reach.CLIENTS if each.is_public else Reach.CLOUD for each in backends}
     return (
-        *(Listener(port, str(cluster.front.ip), "haproxy", reach, user="haproxy") for port, reach in ports.items()),
+        *(
+            Listener(each.port, address, "haproxy", Reach.CLIENTS if each.is_public else Reach.CLOUD, user="haproxy")
+            for each in backends
+            for address in _certificates(each, cluster)
+        ),
         Listener(STATISTICS_PORT, internal, "haproxy", Reach.NETWORK, user="haproxy"),
         Listener(STATISTICS_PORT, "127.0.0.1", "haproxy", Reach.HOST, user="haproxy"),
     )
+
+
+def _certificates(backend: Backend, cluster: Cluster) -> dict[str, tuple[str, ...]]:
+    """By each address of a service. HAProxy chooses by the name that a client asks for, or else takes the first."""
+    internal = str(cluster.front.ip)
+    if not backend.is_public or not cluster.has_public_endpoints:
+        return {internal: (CERTIFICATE,)}
+    if cluster.public_front:
+        return {internal: (CERTIFICATE,), str(cluster.public_front.ip): (PUBLIC_CERTIFICATE,)}
+    return {internal: (CERTIFICATE, PUBLIC_CERTIFICATE)}
 
 
 def configuration(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections: tuple[str, ...] = ()) -> str:
@@ -312,10 +341,14 @@ def _backend(backend: Backend, cluster: Cluster) -> str:
         f"    server {host} {address}{track.format(host)}{interval}{limit}{tls}\n"
         for host, address in backend.servers.items()
     )
+    binds = "\n".join(
+        f"    bind {address}:{backend.port} ssl crt {' crt '.join(files)} alpn h2,http/1.1 transparent"
+        for address, files in _certificates(backend, cluster).items()
+    )
     return f"""
 frontend {backend.name}
     maxconn {CONNECTIONS}
-    bind {cluster.front.ip}:{backend.port} ssl crt {CERTIFICATE} alpn h2,http/1.1 transparent
+{binds}
     # What a service is told about its client comes from here, and not from the client.
     http-request del-header Forwarded
     http-request del-header X-Forwarded-For

@@ -4,6 +4,10 @@ Its data is in SQL, and in keys that are the same on all nodes. `quorate.steps.d
 the catalogue.
 """
 
+import re
+from collections.abc import Iterator
+
+from quorate.cluster.findings import Path, Problem
 from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
 from quorate.services.blocks.node_programs import launcher
@@ -11,7 +15,7 @@ from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service
 from quorate.services.openstack.oslo import Own
-from quorate.services.parts import Endpoint, KeyRepository, Part
+from quorate.services.parts import KeyRepository, Part, join
 
 NAME = "identity"
 PORT = 5000
@@ -32,6 +36,8 @@ EXPIRY = 3600
 """Seconds for which a token is valid."""
 GRACE = 172800
 """Seconds after a token's expiry in which services may still use it for operations that have begun."""
+LIFETIMES = {"expiration": EXPIRY, "allow_expired_window": GRACE}
+_SECONDS = re.compile("[0-9]{1,10}")
 ROTATION = EXPIRY + GRACE
 """The shortest time between two rotations in seconds, so that no token outlives the key that it was created with."""
 MAX_KEYS = (EXPIRY + GRACE) // ROTATION + 2
@@ -46,8 +52,9 @@ OWN = Own(
         "For LDAP, write the driver for another domain: `domains/keystone.DOMAIN.conf: {identity: {driver: ldap}}`.",
         r"identity\.domain_(config_dir|configurations_from_database)": "Keystone reads the files of domains from "
         "/etc/keystone/domains.",
-        r"(token|fernet_tokens|credential)\..*": "Keys are rotated so that all nodes can read every valid token. That "
-        "depends on these values.",
+        r"token\.provider|(fernet_tokens|credential)\..*": "Keys are rotated so that all nodes can read every valid "
+        "token. That depends on these values.",
+        r"DEFAULT\.public_endpoint": "Write the name of the APIs as `fqdn`, beside the `vip` of their network.",
     },
 )
 """The rules for a site's own settings."""
@@ -58,19 +65,42 @@ encrypted (`openstack.authtoken`)."""
 
 def blueprint(identity: Api, cluster: Cluster) -> Part:
     """Keystone on the nodes of `on`."""
-    return openstack.blueprint(_service(identity, cluster), identity.on, cluster)
+    problems = tuple(
+        Problem("bad-setting", path, "this must be a number of seconds", todo="Write a whole number without a unit.")
+        for path, value in _own_lifetimes(identity)
+        if not _SECONDS.fullmatch(value)
+    )
+    return join([openstack.blueprint(_service(identity, cluster), identity.on, cluster), Part(problems=problems)])
+
+
+def _own_lifetimes(identity: Api) -> Iterator[tuple[Path, str]]:
+    for section, options in identity.settings.get("keystone.conf", {}).items():
+        for option, value in options.items():
+            if section.lower() == "token" and option.replace("-", "_") in LIFETIMES:
+                yield ("services", NAME, "settings", "keystone.conf", section, option), str(value)
+
+
+def _lifetime(identity: Api) -> int:
+    """Seconds for which a service may accept a token."""
+    own = {
+        str(path[-1]).replace("-", "_"): int(each)
+        for path, each in _own_lifetimes(identity)
+        if _SECONDS.fullmatch(each)
+    }
+    return sum((LIFETIMES | own).values())
 
 
 def _service(identity: Api, cluster: Cluster) -> Service:
     migrate = ("keystone-manage", "db_sync")
     revisions = "/usr/lib/python3/dist-packages/keystone/common/sql/migrations/versions"
+    links, lifetime = openstack.base_of_links(PORT, cluster), _lifetime(identity)
     return Service(
         name=NAME,
         project="keystone",
         config="/etc/keystone/keystone.conf",
         own=OWN,
         settings={
-            "DEFAULT": {**openstack.LOGGING, "public_endpoint": openstack.public_url(PORT, cluster)},
+            "DEFAULT": {**openstack.LOGGING, **({"public_endpoint": links} if links else {})},
             "database": openstack.sql(NAME, "keystone", cluster),
             "cache": openstack.cache(cluster),
             # The defaults are an hour and ten minutes. A memcached that was unreachable may have outdated values.
@@ -83,8 +113,7 @@ def _service(identity: Api, cluster: Cluster) -> Service:
             },
             "token": {
                 "provider": "fernet",
-                "expiration": str(EXPIRY),
-                "allow_expired_window": str(GRACE),
+                **{option: Default(seconds) for option, seconds in LIFETIMES.items()},
                 **UNCACHED,
             },
             "receipt": UNCACHED,
@@ -98,10 +127,10 @@ def _service(identity: Api, cluster: Cluster) -> Service:
         files=(launcher(ENTRY, "patches/identity_api", restarts=(UNIT,)),),
         schemas=(openstack.schema(NAME, "keystone", identity.on, migrate, "keystone", revisions),),
         keys=(
-            KeyRepository(TOKEN_KEYS, TOKENS, "keystone:keystone", identity.on, max_keys=MAX_KEYS),
+            KeyRepository(TOKEN_KEYS, TOKENS, "keystone:keystone", identity.on, MAX_KEYS, lifetime),
             KeyRepository("identity-credentials", CREDENTIALS, "keystone:keystone", identity.on, max_keys=MAX_KEYS),
         ),
-        endpoints=(Endpoint("identity", "keystone", "Identity", f"{openstack.public_url(PORT, cluster)}/v3"),),
+        endpoints=(openstack.endpoint("identity", "keystone", "Identity", PORT, cluster, "/v3"),),
     )
 
 

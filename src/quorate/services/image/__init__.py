@@ -36,7 +36,6 @@ from quorate.services.openstack.oslo import Own
 from quorate.services.openstack.volume_placement import placement
 from quorate.services.parts import (
     Clone,
-    Endpoint,
     File,
     Operation,
     Part,
@@ -210,7 +209,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
                 fill=("glance-manage", "db_load_metadefs"),
             ),
         ),
-        endpoints=(Endpoint("image", "glance", "Image", openstack.public_url(PORT, cluster)),),
+        endpoints=(openstack.endpoint("image", "glance", "Image", PORT, cluster),),
         accounts=(openstack.account(NAME, "glance"),),
     )
 

@@ -10,7 +10,7 @@ from quorate.services import openstack
 from quorate.services.blocks.fingerprints import fingerprint
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service, Settings
-from quorate.services.parts import Endpoint, Part, Secret
+from quorate.services.parts import Part, Secret
 
 NAME = "key-manager"
 PORT = 9311
@@ -30,13 +30,12 @@ def blueprint(key_manager: Api, cluster: Cluster) -> Part:
     """Barbican on the nodes of `on`."""
     migrate = ("barbican-manage", "db", "upgrade")
     revisions = "/usr/lib/python3/dist-packages/barbican/model/migration/alembic_migrations/versions"
-    url = openstack.public_url(PORT, cluster)
     service = Service(
         name=NAME,
         project="barbican",
         config="/etc/barbican/barbican.conf",
         settings={
-            "DEFAULT": {**openstack.LOGGING, "host_href": url},
+            "DEFAULT": {**openstack.LOGGING, "host_href": openstack.base_of_links(PORT, cluster)},
             "database": openstack.sql(NAME, "barbican", cluster),
             "keystone_authtoken": openstack.authtoken(NAME, "barbican", cluster),
             "oslo_middleware": openstack.BEHIND_FRONT,
@@ -46,7 +45,7 @@ def blueprint(key_manager: Api, cluster: Cluster) -> Part:
         programs=(Program("api", "barbican-api.service", "barbican-api", "/usr/bin/barbican-wsgi-api", port=PORT),),
         files=(fingerprint(KEY),),
         schemas=(openstack.schema(NAME, "barbican", key_manager.on, migrate, "barbican", revisions),),
-        endpoints=(Endpoint(NAME, "barbican", "Key manager", url),),
+        endpoints=(openstack.endpoint(NAME, "barbican", "Key manager", PORT, cluster),),
         accounts=(openstack.account(NAME, "barbican"),),
         needs_tables=True,  # it connects at its start
     )
@@ -60,9 +59,9 @@ def client(cluster: Cluster) -> Settings:
     return {
         "key_manager": {"backend": "barbican"},
         "barbican": {
-            "barbican_endpoint": openstack.public_url(PORT, cluster),
+            "barbican_endpoint": openstack.internal_url(PORT, cluster),
             "barbican_api_version": "v1",
-            "auth_endpoint": f"{openstack.public_url(5000, cluster)}/v3",
+            "auth_endpoint": f"{openstack.internal_url(5000, cluster)}/v3",
             "verify_ssl_path": openstack.CA,
         },
     }

@@ -241,8 +241,9 @@ def environment(host: str, messaging: Messaging, cluster: Cluster) -> str:
     """rabbitmq-env.conf, a shell script that the server and every `rabbitmqctl` run."""
     peer = distribution(host, messaging, cluster)
     catch_up = "" if is_single(messaging) else f" -rabbit quorum_max_append_entries_rpc_batch_size {CATCH_UP}"
+    with_domain = "\nUSE_LONGNAME=true" if "." in node_name(messaging, host) else ""
     return f"""\
-NODENAME={node_name(messaging, host)}
+NODENAME={node_name(messaging, host)}{with_domain}
 MNESIA_BASE={DATA}
 # Names of brokers are no names of hosts: they stand in a file of their own (inet_res, "inetrc").
 export ERL_INETRC=/etc/rabbitmq/erl_inetrc

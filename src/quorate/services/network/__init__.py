@@ -10,14 +10,14 @@ after_restore  makes OVN and Nova agree with Neutron
 
 from collections.abc import Collection
 
-from quorate.cluster.model import Cluster, NetworkService, ProviderNetwork
+from quorate.cluster.model import Cluster, NetworkService, ProviderNetwork, Use
 from quorate.services import openstack
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration
 from quorate.services.network import after_restore, chassis, ovn
 from quorate.services.openstack import Program, Service, Settings
-from quorate.services.parts import Endpoint, Part, join
+from quorate.services.parts import Part, join
 
 NAME = "network"
 PORT = 9696
@@ -64,7 +64,7 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "neutron", network.on, migrate, "neutron", revisions),),
-        endpoints=(Endpoint("network", "neutron", "Network", openstack.public_url(PORT, cluster)),),
+        endpoints=(openstack.endpoint("network", "neutron", "Network", PORT, cluster),),
         accounts=(openstack.account(NAME, "neutron", is_admin=True),),
     )
     gateways = chassis.on_controllers(cluster)
@@ -76,10 +76,13 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
     north, south = (ovn.connection(database, network, cluster) for database in ovn.DATABASES)
     provider = network.provider_networks.values()
     # No network gets more than `global_physnet_mtu`. With a larger one, the others need limits of their own.
-    largest = max((each.mtu or USUAL_MTU for each in provider), default=USUAL_MTU)
+    tunnels = cluster.carrier(Use.TUNNEL).mtu or USUAL_MTU
+    largest = max([tunnels, *(each.mtu or USUAL_MTU for each in provider)])
     has_jumbo = largest > USUAL_MTU
     mtus = ",".join(f"{each.name}:{each.mtu or USUAL_MTU}" for each in provider if each.mtu or has_jumbo)
     tls = {"private_key": ovn.CERTIFICATE, "certificate": ovn.CERTIFICATE, "ca_cert": ovn.CA}
+    user = openstack.service_user(NAME, "neutron", cluster)
+    user |= openstack.with_public_endpoints(cluster, endpoint_type="internal")
     return {
         "DEFAULT": {
             **openstack.LOGGING,
@@ -96,7 +99,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "mechanism_drivers": Default("ovn"),
             "extension_drivers": Default("port_security"),
             **({"physical_network_mtus": Default(mtus)} if mtus else {}),
-            **({"path_mtu": Default(str(USUAL_MTU))} if has_jumbo else {}),  # of the tunnels
+            **({"path_mtu": Default(tunnels)} if has_jumbo or tunnels < USUAL_MTU else {}),
         },
         **(_physical(provider) if provider else {}),
         # OVN's own headers need 38 bytes.
@@ -106,6 +109,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "ovn_sb_connection": south,
             **{f"ovn_{side}_{name}": path for side in ("nb", "sb") for name, path in tls.items()},
             "ovn_metadata_enabled": "true",
+            **({"dns_servers": ",".join(map(str, network.resolvers))} if network.resolvers else {}),
             # Milliseconds, and seconds. After the loss of a server, clients would use it for another two minutes, and
             # wait up to three until they try the next one.
             "ovsdb_probe_interval": Default("5000"),
@@ -113,8 +117,8 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
         },
         "database": openstack.sql(NAME, "neutron", cluster),
         "keystone_authtoken": openstack.authtoken(NAME, "neutron", cluster),
-        "nova": openstack.service_user(NAME, "neutron", cluster),
-        "placement": openstack.service_user(NAME, "neutron", cluster),
+        "nova": user,
+        "placement": user,
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_concurrency": {"lock_path": "/run/neutron"},
         "oslo_messaging_notifications": {"driver": "noop"},

@@ -13,7 +13,7 @@ change only this unit runs again: a restart of the controller would interrupt th
 import uuid
 from collections.abc import Iterable, Iterator, Mapping
 
-from quorate.cluster.model import Cluster, NetworkService
+from quorate.cluster.model import Cluster, NetworkService, Use
 from quorate.services.network import ovn
 from quorate.services.parts import File, Listener, Part, Reach, Unit, join
 
@@ -129,7 +129,7 @@ def _commands(host: str, chassis: str, cluster: Cluster, network: NetworkService
         "hostname": host,
         "ovn-remote": ovn.connection(ovn.SOUTHBOUND, network, cluster),
         "ovn-encap-type": "geneve",
-        "ovn-encap-ip": str(cluster.internal_address(host)),
+        "ovn-encap-ip": str(cluster.address_for(Use.TUNNEL, host)),
         "ovn-bridge-mappings": ",".join(f"{name}:{bridge(nic)}" for name, nic in interfaces.items()),
         "ovn-cms-options": "enable-chassis-as-gw" if host in network.gateways else "",
     }

@@ -64,6 +64,7 @@ from quorate.services.parts import (
     Backend,
     Clone,
     Constraint,
+    Endpoint,
     File,
     Listener,
     Operation,
@@ -85,7 +86,6 @@ SQL_EXTENSIONS = "python3-sqlalchemy-ext"
 """SQLAlchemy's parts in C. Without them it uses slower ones in Python."""
 CA = "/etc/quorate/tls/ca.pem"
 """The CA of the front and the brokers."""
-REGION = "RegionOne"
 
 
 def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
@@ -135,15 +135,21 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
 
 
 def configuration(
-    service: Service, units: tuple[str, ...], cluster: Cluster
+    service: Service, units: tuple[str, ...], cluster: Cluster, host: str = ""
 ) -> tuple[tuple[File, ...], tuple[File, ...], tuple[Problem, ...]]:
-    """Its main INI file; those with nothing but the site's own settings; and the problems of own settings."""
+    """Its main INI file; those with nothing but the site's own settings; and the problems of own settings.
+
+    For a compute node, `host`, its own settings come last, and the problems are only theirs.
+    """
     transport = messaging.transport(cluster) if service.messaging else ()
     folder, main = posixpath.split(service.config)
     brokers = "".join(piece for piece in transport if isinstance(piece, str))
     options = re.findall(r"^(\w+) = ", brokers, re.MULTILINE)
     ini = Ini(service.name, service.project, main, service.settings, options, service.own)
     own, problems = ini.read(cluster.services.declared()[service.name].settings)
+    if host:
+        of_host, problems = ini.read(cluster.compute_nodes[host].settings, cluster.place_of(host))
+        own |= {name: merged(own.get(name, {}), each) for name, each in of_host.items()}
     settings = service.settings if service.own.path else merged(service.settings, own.get(main, {}))
     places = {name: f"{folder}/{name}" for name in own if name != main}
     places |= {main: service.own.path} if main in own and service.own.path else {}
@@ -398,8 +404,28 @@ def account_secret(service: str) -> str:
 
 
 def public_url(port: int, cluster: Cluster) -> str:
-    """The URL of a service for clients. It has the front's address, which is in the front's certificate."""
-    return f"https://{cluster.front.ip}:{port}"
+    """The URL of a service for users."""
+    return f"https://{cluster.public_name or (cluster.public_front or cluster.front).ip}:{port}"
+
+
+def internal_url(port: int, cluster: Cluster) -> str:
+    """The URL of a service for other services."""
+    return f"https://{cluster.internal_name or cluster.front.ip}:{port}"
+
+
+def base_of_links(port: int, cluster: Cluster) -> str:
+    """The URL for links in a service's answers. Empty, if it has two: the service then uses that of the request."""
+    return "" if cluster.has_public_endpoints else public_url(port, cluster)
+
+
+def endpoint(kind: str, name: str, description: str, port: int, cluster: Cluster, path: str = "") -> Endpoint:
+    """The entry of a service in the catalogue."""
+    return Endpoint(kind, name, description, public_url(port, cluster) + path, internal_url(port, cluster) + path)
+
+
+def with_public_endpoints(cluster: Cluster, **options: str) -> dict[str, str]:
+    """Options that matter only if users have their own URLs. Services may neither reach these nor trust their CA."""
+    return options if cluster.has_public_endpoints else {}
 
 
 RETRY_FOR = "30"
@@ -415,9 +441,9 @@ def service_user(service: str, account: str, cluster: Cluster) -> dict[str, str 
     """The options with which a service logs in to Identity (keystoneauth)."""
     return {
         "auth_type": "password",
-        "auth_url": f"{public_url(5000, cluster)}/v3",
+        "auth_url": f"{internal_url(5000, cluster)}/v3",
         "cafile": CA,
-        "region_name": REGION,
+        "region_name": cluster.region,
         "project_domain_name": "Default",
         "user_domain_name": "Default",
         "project_name": "service",
@@ -429,7 +455,7 @@ def service_user(service: str, account: str, cluster: Cluster) -> dict[str, str 
 def authtoken(service: str, account: str, cluster: Cluster) -> dict[str, str | Text]:
     """For `[keystone_authtoken]`: how a service validates its clients' tokens."""
     return service_user(service, account, cluster) | {
-        "www_authenticate_uri": public_url(5000, cluster),
+        "www_authenticate_uri": internal_url(5000, cluster),
         "memcached_servers": ",".join(memcached.servers(cluster, tuple(cluster.nodes))),
         # The key keeps others from reading or forging the results in memcached. Each service has its own key. It is
         # the account's password, so that the state folders of older clusters have it.

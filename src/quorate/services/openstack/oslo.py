@@ -29,7 +29,8 @@ BECAUSE = {
     r"\w+\.(connection_recycle_time|max_retries|db_\w+)": "It limits how long requests hang while the database moves.",
     r"DEFAULT\.use_\w+|\w+\.lock_path": "The units for systemd rely on it.",
     r"cache\..*|\w+\.(cache_time|memcache\w*)": "A lost memcached must neither delay requests nor return old values.",
-    r"oslo_messaging_notifications\..*": "No program reads notifications, and they would fill a replicated queue.",
+    r"oslo_messaging_notifications\..*": "No program reads notifications, and they would fill a replicated queue. "
+    "The driver `log` is possible, and so is a broker of your own in `transport_url`.",
     r"\w+\.(auth_\w+|cafile|region_name|\w+_domain_name|project_name|username|password|\w*service_\w+|http_\w+)": (
         "The service logs in to Identity with an account that Quorate creates."
     ),
@@ -91,19 +92,19 @@ class Ini:
     """The options that Quorate also sets there for the brokers."""
     own: Own
 
-    def read(self, written: Mapping[str, Any]) -> tuple[dict[str, Settings], tuple[Problem, ...]]:
-        """Own settings by file, without those that have an error; and all problems."""
+    def read(self, written: Mapping[str, Any], owner: Path = ()) -> tuple[dict[str, Settings], tuple[Problem, ...]]:
+        """Own settings by file, without those that have an error; and all problems. `owner` is the path of a host."""
         files: dict[str, dict[str, dict[str, str | Text]]] = {}
         found: list[Problem] = []
         for file, sections in written.items():
-            path: Path = ("services", self.service, "settings", file)
+            path: Path = (*(owner or ("services", self.service)), "settings", file)
             if file != self.main and not re.fullmatch(self.own.files, file):
                 what = f"{quoted(file)} is not a configuration file of {self.service}"
                 todo = suggestion(file, filter(None, (self.main, self.own.example)))
                 found.append(Problem("unknown-file", path, what, todo=todo, at_key=True))
                 continue
             for section, option, value in ((s, o, v) for s, options in sections.items() for o, v in options.items()):
-                problems = list(self._problems(path, section, option, value))
+                problems = list(self._problems(path, section, option, sections[section]))
                 if not problems:
                     written_as = option.replace("-", "_")  # the form that Quorate and oslo.config prefer
                     text = self._written(section, written_as, value)
@@ -112,8 +113,9 @@ class Ini:
                 found += problems
         return dict(files), tuple(dict.fromkeys(found))
 
-    def _problems(self, path: Path, section: str, option: str, value: Any) -> Iterator[Problem]:
-        place = (*path, section, option)
+    def _problems(self, path: Path, section: str, option: str, options: Mapping[str, Any]) -> Iterator[Problem]:
+        place, value = (*path, section, option), options[option]
+        is_free = path[-1] != self.main or _notifies_elsewhere(section, options)
         if not re.fullmatch(r"\w[\w .:@/+-]*", section):
             yield Problem("bad-setting", place[:-1], f"{quoted(section)} can't be the name of a section", at_key=True)
         elif section != "DEFAULT" and section.upper() == "DEFAULT":
@@ -121,7 +123,7 @@ class Ini:
             yield Problem("unknown-section", place[:-1], what, todo="Write `DEFAULT`.", at_key=True)
         elif not re.fullmatch(r"\w[\w.-]*", option):
             yield Problem("bad-setting", place, f"{quoted(option)} can't be the name of an option", at_key=True)
-        elif path[-1] == self.main and (because := self._protected(section, option)):
+        elif not is_free and (because := self._protected(section, option)):
             yield refusal(place, because)
         else:
             yield from secret_in_file(place, value)
@@ -154,6 +156,12 @@ class Ini:
             several = oslo_options.is_multiple(self.project, section, option)
             return f"\n{option} = ".join(items) if several else ",".join(items)
         return oslo_text(plain(value))
+
+
+def _notifies_elsewhere(section: str, options: Mapping[str, Any]) -> bool:
+    """Whether these are options for notifications that don't use the cluster's brokers."""
+    has_no_queue = options.get("driver") in ("log", "noop", ["log"], ["noop"])
+    return section == "oslo_messaging_notifications" and (has_no_queue or bool(options.get("transport_url")))
 
 
 def merged(settings: Settings, own: Settings) -> Settings:

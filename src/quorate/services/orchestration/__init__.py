@@ -12,7 +12,7 @@ from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.programs import HANG_TIMER
-from quorate.services.parts import Account, Endpoint, Part, Secret
+from quorate.services.parts import Account, Part, Secret
 
 NAME = "orchestration"
 PORT = 8004
@@ -31,7 +31,6 @@ def blueprint(orchestration: Api, cluster: Cluster) -> Part:
     """Heat's programs on the nodes of `on`."""
     migrate = ("heat-manage", "db_sync")
     revisions = "/usr/lib/python3/dist-packages/heat/db/migrations/versions"
-    url = f"{openstack.public_url(PORT, cluster)}/v1/%(project_id)s"
     service = Service(
         name=NAME,
         project="heat",
@@ -49,7 +48,7 @@ def blueprint(orchestration: Api, cluster: Cluster) -> Part:
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "heat", orchestration.on, migrate, "heat", revisions),),
-        endpoints=(Endpoint("orchestration", "heat", "Orchestration", url),),
+        endpoints=(openstack.endpoint("orchestration", "heat", "Orchestration", PORT, cluster, "/v1/%(project_id)s"),),
         accounts=(openstack.account(NAME, "heat"), ADMINISTRATOR),
     )
     return openstack.blueprint(service, orchestration.on, cluster)
@@ -61,7 +60,8 @@ def settings(cluster: Cluster) -> Settings:
     return {
         "DEFAULT": {
             **openstack.LOGGING,
-            "region_name_for_services": openstack.REGION,
+            "region_name_for_services": cluster.region,
+            **openstack.with_public_endpoints(cluster, server_keystone_endpoint_type="public"),
             "stack_user_domain_name": DOMAIN,
             "stack_domain_admin": ADMINISTRATOR.name,
             "stack_domain_admin_password": (Secret(ADMINISTRATOR.secret),),
@@ -77,8 +77,9 @@ def settings(cluster: Cluster) -> Settings:
         "keystone_authtoken": openstack.authtoken(NAME, "heat", cluster),
         # By a trust, this account acts for a stack's owner in the project of the stack.
         "trustee": {option: value for option, value in user.items() if not option.startswith("project_")},
-        "clients": {"ca_file": openstack.CA},
-        "clients_keystone": {"auth_uri": openstack.public_url(5000, cluster)},
+        "clients": {"ca_file": openstack.CA, **openstack.with_public_endpoints(cluster, endpoint_type="internalURL")},
+        **({"clients_heat": {"endpoint_type": "publicURL"}} if cluster.has_public_endpoints else {}),  # for servers
+        "clients_keystone": {"auth_uri": openstack.internal_url(5000, cluster)},
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_concurrency": {"lock_path": "/run/heat"},
         "oslo_messaging_notifications": {"driver": "noop"},

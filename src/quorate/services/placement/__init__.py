@@ -4,7 +4,7 @@ from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service
-from quorate.services.parts import Endpoint, Part
+from quorate.services.parts import Part
 
 NAME = "placement"
 PORT = 8778
@@ -32,7 +32,7 @@ def blueprint(placement: Api, cluster: Cluster) -> Part:
         ),
         databases=("placement_database",),
         schemas=(openstack.schema(NAME, "placement", placement.on, migrate, "placement", revisions),),
-        endpoints=(Endpoint("placement", "placement", "Placement", openstack.public_url(PORT, cluster)),),
+        endpoints=(openstack.endpoint("placement", "placement", "Placement", PORT, cluster),),
         accounts=(openstack.account(NAME, "placement"),),
         needs_tables=True,  # it writes the standard traits at its start
     )

@@ -7,4 +7,5 @@ identity    Identity's first content, service accounts and the catalogue
 keys        key repositories of Identity
 first       the first server of a new cluster of servers: RabbitMQ's, and those of OVN's databases
 brokers     the password of the brokers' account, and unused streams
+compute_nodes  the availability zones of compute nodes
 """

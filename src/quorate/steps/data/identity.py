@@ -13,12 +13,12 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate import node
+from quorate.cluster.model import REGION
 from quorate.errors import HostError
 from quorate.hosts import CommandFailed, Hosts
 from quorate.hosts.facts import Login, Request, SqlState
 from quorate.progress import Say
 from quorate.services.identity import ADMIN, ADMIN_SECRET
-from quorate.services.openstack import REGION
 from quorate.services.parts import Account, Endpoint, Schema
 from quorate.steps.data import databases
 from quorate.steps.step import Phase, View
@@ -26,7 +26,6 @@ from quorate.steps.step import Phase, View
 PROJECT = "service"
 GRANTED = ("service", "admin")
 """The roles that `apply` grants to accounts, and takes back. Others stay."""
-INTERFACES = ("public", "internal", "admin")
 
 BOOTSTRAP_TIMEOUT = 300.0
 TOKEN_TIMEOUT = 120.0
@@ -43,6 +42,7 @@ class BootstrapIdentity:
     host: str
     schema: Schema
     login: Login
+    region: str = REGION
     phase: ClassVar[Phase] = Phase.MIGRATIONS
     title: ClassVar[str] = "bootstrap Identity: the region, and the user admin"
 
@@ -54,8 +54,8 @@ class BootstrapIdentity:
         """A missing region or administrator, or a rejected password."""
         if (sql := databases.sql_state(view)) is None:
             return databases.why_no_sql(view)
-        if REGION not in sql.regions:
-            return f"there is no region {REGION}"
+        if self.region not in sql.regions:
+            return f"there is no region {self.region}"
         if (ADMIN, ADMIN, ADMIN) not in sql.roles:
             return f"there is no user {ADMIN} with its role"
         return f"the user {ADMIN} has a different password" if self.login.is_refused(view[self.host]) else None
@@ -63,7 +63,7 @@ class BootstrapIdentity:
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Runs Keystone's own command, which repairs all of this. It gets the password in its environment."""
         host = await hosts.host(self.host)
-        command = ("keystone-manage", "bootstrap", "--bootstrap-region-id", REGION)
+        command = ("keystone-manage", "bootstrap", "--bootstrap-region-id", self.region)
         as_user = ("runuser", "--user", self.schema.user, "--")
         request = {
             "argv": [*as_user, *command],
@@ -85,6 +85,7 @@ class Register:
     admin: bytes = field(repr=False)
     logins: Mapping[str, Login]
     """By account."""
+    region: str = REGION
     phase: ClassVar[Phase] = Phase.CATALOGUE
     host: ClassVar[None] = None
     title: ClassVar[str] = "register services and their accounts"
@@ -111,7 +112,7 @@ class Register:
         """Missing services, accounts and roles, roles that aren't needed any more, and rejected passwords."""
         if (sql := databases.sql_state(view)) is None:
             return databases.why_no_sql(view)
-        endpoints = [f"service {each.name}" for each in self.endpoints if not _is_registered(each, sql)]
+        endpoints = [f"service {each.name}" for each in self.endpoints if not _is_registered(each, self.region, sql)]
         accounts = [f"account {each.name}" for each in self.accounts if not _has_roles(each, sql)]
         missing = [*endpoints, *accounts]
         why = [f"not registered: {', '.join(missing)}"] if missing else []
@@ -129,11 +130,11 @@ class Register:
         request = {
             "patience": TOKEN_TIMEOUT / len(self.candidates),
             "password": self.admin.decode(),
-            "region": REGION,
+            "region": self.region,
             "services": [
-                {"type": each.type, "name": each.name, "description": each.description, "url": each.url}
+                {"type": each.type, "name": each.name, "description": each.description, "urls": each.urls}
                 for each in self.endpoints
-                if sql is None or not _is_registered(each, sql)
+                if sql is None or not _is_registered(each, self.region, sql)
             ],
             "accounts": [
                 {
@@ -165,9 +166,9 @@ class Register:
         )
 
 
-def _is_registered(endpoint: Endpoint, sql: SqlState) -> bool:
+def _is_registered(endpoint: Endpoint, region: str, sql: SqlState) -> bool:
     ids = [id_ for id_, found in sql.services.items() if found == (endpoint.type, endpoint.name, True)]
-    return any(all((id_, interface, REGION, endpoint.url) in sql.endpoints for interface in INTERFACES) for id_ in ids)
+    return any(all((id_, each, region, url) in sql.endpoints for each, url in endpoint.urls.items()) for id_ in ids)
 
 
 def _has_roles(account: Account, sql: SqlState) -> bool:
@@ -185,12 +186,13 @@ def register(
     accounts: tuple[Account, ...],
     candidates: tuple[str, ...],
     secret: Callable[[str], bytes],
+    region: str = REGION,
 ) -> Register:
     """The step with its passwords. No other place reads these secrets."""
     logins = {each.name: Login("identity", each.name, secret(each.secret).decode(), each.domain) for each in accounts}
-    return Register(endpoints, accounts, candidates, secret(ADMIN_SECRET), logins)
+    return Register(endpoints, accounts, candidates, secret(ADMIN_SECRET), logins, region)
 
 
-def bootstrap(host: str, schema: Schema, secret: Callable[[str], bytes]) -> BootstrapIdentity:
+def bootstrap(host: str, schema: Schema, secret: Callable[[str], bytes], region: str = REGION) -> BootstrapIdentity:
     """The step with its password. No other place reads this secret."""
-    return BootstrapIdentity(host, schema, Login("identity", ADMIN, secret(ADMIN_SECRET).decode()))
+    return BootstrapIdentity(host, schema, Login("identity", ADMIN, secret(ADMIN_SECRET).decode()), region)

@@ -5,6 +5,7 @@ packages     Debian packages, installed without starting services
 programs     the package with Quorate's own programs
 files        configuration files and secrets
 interfaces   the hosts' interfaces to provider networks
+paths        verifies the MTU of its networks, and DNS names
 units        systemd units: enabled, started, restarted
 hypervisors  whether a host can be a compute node of this cloud
 """

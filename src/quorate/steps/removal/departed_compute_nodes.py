@@ -11,14 +11,13 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from quorate import node
 from quorate.design.model import Design
 from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts
 from quorate.hosts.facts import Request
 from quorate.hosts.inspection import PROGRAM
 from quorate.progress import Say
-from quorate.services import compute, openstack, placement
+from quorate.services import compute
 from quorate.services.blocks import watchdog
 from quorate.services.compute import hypervisor
 from quorate.services.database import mariadb
@@ -26,7 +25,8 @@ from quorate.services.identity import ADMIN_SECRET
 from quorate.services.network import ovn
 from quorate.services.network.chassis import ID_FILE, chassis_id
 from quorate.steps import marks
-from quorate.steps.data import databases, identity
+from quorate.steps.data import databases
+from quorate.steps.data.compute_nodes import change
 from quorate.steps.host.units import WITHOUT_SYSV
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.removal import leftovers
@@ -110,23 +110,9 @@ class Remove:
         """Disables or deletes the hosts in Nova, and in Placement."""
         if compute.NAME not in self.design.services:
             return
-        apis = {name: self.design.services[name] for name in ("identity", compute.NAME, placement.NAME)}
-        request = {
-            **{name: f"https://{api.socket}" for name, api in apis.items()},
-            "authority": openstack.CA,
-            "patience": identity.TOKEN_TIMEOUT,
-            "password": self.admin.decode(),
-            "hosts": list(gone),
-            "delete": delete,
-        }
-        host = await hosts.host(next(iter(self.design.hosts)))
-        program = node.program("tasks/compute_services")
-        answer = await host.python(program, request, timeout=identity.REGISTER_TIMEOUT)
-        for line in answer["done"]:
-            say(line)
-        if "error" in answer:
+        if error := await change(self.design, self.admin, hosts, say, hosts=list(gone), delete=delete):
             raise HostError(
-                answer["error"],
+                error,
                 where="Nova",
                 means="The compute nodes that left the cluster file stay disabled there.",
                 todo="Solve the problem, and run `quorate apply` again. Or add the compute node to the cluster file "

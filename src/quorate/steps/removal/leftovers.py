@@ -25,7 +25,7 @@ from quorate.services.compute import hypervisor
 from quorate.services.identity import ADMIN_SECRET, CREDENTIALS, TOKENS
 from quorate.services.messaging import rabbitmq
 from quorate.services.network import ovn
-from quorate.services.openstack import REGION, memcached, own_files
+from quorate.services.openstack import memcached, own_files
 from quorate.steps.data import databases, identity
 from quorate.steps.host.files import DRBD_FOLDER, OWN_FILES
 from quorate.steps.host.units import WITHOUT_SYSV
@@ -129,7 +129,6 @@ class RemoveAccounts:
                 "accounts": [],
                 "removed": users,
                 "disabled": domains,
-                "region": REGION,
             }
             host = await hosts.host(self.identities[0])
             answer = await host.python(node.program("tasks/catalogue"), request, timeout=identity.REGISTER_TIMEOUT)
