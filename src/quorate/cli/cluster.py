@@ -1,4 +1,4 @@
-"""`quorate init` and `quorate show`: create the secrets next to the cluster file, and print the complete file."""
+"""`quorate init`, `show` and `schema`: the secrets next to the cluster file, the complete file, and its keys."""
 
 import json
 import sys
@@ -8,6 +8,7 @@ import typer
 from quorate.cli import clouds
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cluster import writing
+from quorate.cluster.json_schema import json_schema
 from quorate.site import DEFAULT_FILE, Site, load
 
 
@@ -15,6 +16,7 @@ def register(app: typer.Typer) -> None:
     """Adds the commands."""
     app.command()(init)
     app.command()(show)
+    app.command()(schema)
 
 
 def init(file: ClusterFile = DEFAULT_FILE) -> None:
@@ -55,3 +57,8 @@ def show(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None
         print(writing.write(loaded.cluster, loaded.origins), end="")
     for warning in loaded.warnings:
         print(warning, file=sys.stderr)
+
+
+def schema() -> None:
+    """Print the JSON Schema of cluster files, for editors."""
+    print(json.dumps(json_schema(), indent=2))

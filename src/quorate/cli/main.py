@@ -19,6 +19,7 @@ INTERRUPTED = 130
 MODULES = {
     "init": "cluster",
     "show": "cluster",
+    "schema": "cluster",
     "check": "check",
     "explain": "explain",
     "plan": "converge",

@@ -8,6 +8,7 @@ import typer
 SUMMARIES = {
     "init": "Create missing secrets and certificates next to the cluster file. Existing ones are kept.",
     "show": "Print the cluster file with all defaults filled in, and the origin of each value.",
+    "schema": "Print the JSON Schema of cluster files, for editors.",
     "check": "Find weaknesses of a cluster and predict the effect of each failure. Changes nothing.",
     "explain": "Explain a finding of `check`: the requirement, the reason and the fix.",
     "plan": "Show the changes that `apply` would make. Changes nothing.",

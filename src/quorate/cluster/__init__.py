@@ -12,6 +12,7 @@ ranges             expands ranges such as `cmp[01-30]`
 schema             the keys of the file, as written
 schema_base        the base of all sections: strict types, no unknown keys
 schema_facility    the keys of the sections `facility` and `waivers`
+json_schema        the keys as a JSON Schema, for editors
 values             checks of single values: addresses, sizes, durations
 stores             checks of the stores of images and volumes
 ceph               the section `ceph`: its keys, defaults and checks

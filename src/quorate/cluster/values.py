@@ -6,6 +6,7 @@ An invalid value raises `wrong(...)`, which `loading.py` turns into a finding. N
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 from datetime import timedelta
 from ipaddress import IPv4Address, IPv4Network
 from typing import Annotated, TypeVar
@@ -368,16 +369,23 @@ def _several(check: Callable[[object], T]) -> Callable[[object], tuple[T, ...]]:
     return several
 
 
-def word(*words: str) -> Callable[[object], str]:
+@dataclass(frozen=True)
+class Choice:
     """A validator that accepts these words."""
 
-    def check(value: object) -> str:
-        written = text(value, words[0])
-        if written not in words:
-            raise wrong("unknown-word", f"{quoted(written)} is not a valid value here", suggestion(written, words))
+    words: tuple[str, ...]
+
+    def __call__(self, value: object) -> str:
+        """Returns the word. Raises a finding for any other value."""
+        written = text(value, self.words[0])
+        if written not in self.words:
+            raise wrong("unknown-word", f"{quoted(written)} is not a valid value here", suggestion(written, self.words))
         return written
 
-    return check
+
+def word(*words: str) -> Choice:
+    """The validator for these words."""
+    return Choice(words)
 
 
 Address = Annotated[IPv4Address | None, BeforeValidator(address)]
