@@ -46,6 +46,7 @@ PACKAGES = {
     "ss": "iproute2",
     "sshd": "openssh-server",
     "ssh-keygen": "openssh-client",
+    "sudo": "sudo",
     "uwsgi-core": "uwsgi-core",
     "xmllint": "libxml2-utils",
     "zstd": "zstd",

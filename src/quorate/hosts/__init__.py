@@ -5,6 +5,7 @@ This package doesn't know cluster files. It gets plain data, such as `Endpoint`.
 ssh          runs commands and programs on hosts, and writes files
 streams      runs programs that send or receive large data
 connecting   logs in to a host
+sudo         runs the commands of another user as root
 errors       the possible failures, each with its solution
 inspection   reads the state of many hosts, each in one round trip
 facts        what can be asked about a host, and what was found

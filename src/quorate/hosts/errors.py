@@ -25,14 +25,15 @@ class HostKeyChanged(HostError):
 
 
 class NotRoot(HostError):
-    """The login works, but the user isn't root."""
+    """The login works, but commands don't run as root."""
 
-    def __init__(self, host: str) -> None:
-        super().__init__(
-            "the login works, but the user isn't root",
-            where=host,
-            todo="Allow root to log in by key. With an ssh_config, set `User root` for this host.",
-        )
+    def __init__(
+        self,
+        host: str,
+        what: str = "commands don't run as root",
+        todo: str = "Log in as root, or as a user whose commands sudo runs as root.",
+    ) -> None:
+        super().__init__(f"the login works, but {what}", where=host, todo=todo)
 
 
 class ConnectionLost(HostError):

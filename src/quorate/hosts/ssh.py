@@ -7,7 +7,7 @@ import json
 import shlex
 import time
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
@@ -15,8 +15,9 @@ from typing import Any, Self
 import asyncssh
 
 from quorate import node
+from quorate.hosts import sudo
 from quorate.hosts.connecting import Endpoint, connect
-from quorate.hosts.errors import AnswerTooLong, CommandFailed, CommandTimedOut, ConnectionLost, PythonMissing
+from quorate.hosts.errors import AnswerTooLong, CommandFailed, CommandTimedOut, ConnectionLost, NotRoot, PythonMissing
 
 # The host stops commands that take too long: sshd doesn't forward signals to root's commands, and this side may be down
 # by then. timeout(1) returns 124 after it has stopped the command, and 137 if it needed SIGKILL.
@@ -64,11 +65,38 @@ class Host:
         self.name = name
         self._connection = connection
         self._sessions = asyncio.Semaphore(SESSIONS)
+        self._through_sudo = False
+
+    @property
+    def user(self) -> str:
+        """The user who has logged in."""
+        return str(self._connection.get_extra_info("username"))
 
     @property
     def connected(self) -> bool:
         """The connection is open, as far as this side knows."""
         return not self._connection.is_closed()
+
+    async def _become_root(self) -> None:
+        """Uses sudo from now on, unless the user is root. Raises NotRoot if sudo doesn't work."""
+        if self.user == "root":
+            return
+        self._through_sudo = True
+        try:
+            await self.run("true")
+        except NotRoot:
+            self._through_sudo = False
+            if (await self.run("id", "-u", check=False)).stdout.split()[-1:] != ["0"]:  # root by another name
+                raise
+
+    async def _start(self, argv: tuple[str, ...], timeout: float) -> "asyncssh.SSHClientProcess[bytes]":
+        """Starts a command as root."""
+        command = (sudo.PREFIX if self._through_sudo else "") + shlex.join((*BOUNDED, f"{timeout:g}", *argv))
+        return await self._connection.create_process(command, encoding=None)
+
+    def _command_stderr(self, status: int, stderr: bytes) -> bytes:
+        """Leaves out the messages of sudo. Raises NotRoot."""
+        return sudo.command_stderr(self.name, self.user, status, stderr) if self._through_sudo else stderr
 
     async def run(
         self,
@@ -97,10 +125,9 @@ class Host:
     async def _run(self, argv: tuple[str, ...], shown: tuple[str, ...], content: bytes, timeout: float) -> Result:
         """Runs `argv`. Error messages show the shorter `shown` instead."""
         start = time.monotonic()
-        command = shlex.join((*BOUNDED, f"{timeout:g}", *argv))
         try:
             async with self._sessions, asyncio.timeout(timeout + GRACE):
-                process = await self._connection.create_process(command, encoding=None)
+                process = await self._start(argv, timeout)
                 try:
                     # A command may end before it reads its input, for example without python3. Its status shows why.
                     with contextlib.suppress(BrokenPipeError):
@@ -118,6 +145,7 @@ class Host:
         seconds = time.monotonic() - start
         if status in TIMED_OUT and seconds >= timeout:
             raise CommandTimedOut(self.name, shown, timeout)
+        stderr = self._command_stderr(status, stderr)
         return Result(status, stdout.decode(errors="replace"), stderr.decode(errors="replace"), seconds)
 
     async def put(
@@ -194,8 +222,13 @@ class Hosts:
         self._locks = {name: asyncio.Lock() for name in self._endpoints}
 
     def beside(self, endpoint: Endpoint) -> "Hosts":
-        """Another host, with the same SSH configuration."""
-        return Hosts([endpoint], self._ssh_config)
+        """Another host, with the same user and SSH configuration."""
+        return Hosts([replace(endpoint, user=self.user)], self._ssh_config)
+
+    @property
+    def user(self) -> str:
+        """The user for further hosts: that of the first one."""
+        return next((endpoint.user for endpoint in self._endpoints.values()), Endpoint.user)
 
     @property
     def names(self) -> tuple[str, ...]:
@@ -216,11 +249,16 @@ class Hosts:
         """The connected host with this name.
 
         Raises:
-            Unreachable, KeyRefused, HostKeyUnknown, HostKeyChanged: all are a `HostError`.
+            Unreachable, KeyRefused, HostKeyUnknown, HostKeyChanged, NotRoot: all are a `HostError`.
         """
         async with self._locks[name]:
             host = self._connected.get(name)
             if host is None or not host.connected:
                 host = Host(name, await connect(self._endpoints[name], self._ssh_config))
+                try:
+                    await host._become_root()
+                except BaseException:
+                    host._connection.abort()
+                    raise
                 self._connected[name] = host
             return host

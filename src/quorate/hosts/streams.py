@@ -7,14 +7,13 @@ answer is the last line of the other output: on stderr if it sends data, on stdo
 import asyncio
 import contextlib
 import json
-import shlex
 from collections.abc import AsyncIterator
 from typing import Any
 
 import asyncssh
 
 from quorate.hosts.errors import CommandFailed, CommandTimedOut, ConnectionLost
-from quorate.hosts.ssh import BOUNDED, PIECE, RUN_PROGRAM, Host, outputs
+from quorate.hosts.ssh import PIECE, RUN_PROGRAM, Host, outputs
 
 LONGEST = 24 * 3600
 SHOWN = ("python3", "-")
@@ -51,6 +50,7 @@ class Stream:
             raise ConnectionLost(self.host.name, SHOWN, str(error)) from None
         if (status := self.process.returncode) is None:
             raise ConnectionLost(self.host.name, SHOWN, "no exit status received")
+        stderr = self.host._command_stderr(status, stderr)
         if status:
             raise CommandFailed(self.host.name, SHOWN, status, "", stderr.decode(errors="replace"))
         for output in (stdout, stderr):
@@ -81,9 +81,8 @@ async def stream(host: Host, program: str, request: object, patience: float) -> 
         patience: seconds without progress after which the connection ends.
     """
     source = program.encode()
-    command = shlex.join((*BOUNDED, str(LONGEST), "python3", "-I", "-S", "-c", RUN_PROGRAM))
     try:
-        process = await host._connection.create_process(command, encoding=None)
+        process = await host._start(("python3", "-I", "-S", "-c", RUN_PROGRAM), LONGEST)
     except (asyncssh.Error, OSError) as error:
         raise ConnectionLost(host.name, SHOWN, str(error)) from None
     try:

@@ -66,6 +66,11 @@ def running(folder: Path) -> Iterator[Sshd]:
     )
     if os.geteuid() == 0:
         Path("/run/sshd").mkdir(mode=0o755, exist_ok=True)  # sshd needs it as root
+    else:  # a contributor's commands run without privileges
+        (folder / "sudo").write_text('#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift\nexec "$@"\n')
+        (folder / "sudo").chmod(0o755)
+        with (folder / "sshd_config").open("a") as config:
+            config.write(f"SetEnv PATH={folder}:/usr/bin:/bin\n")
     log = folder / "log"
     argv = [str(shutil.which("sshd")), "-D", "-e", "-f", str(folder / "sshd_config")]  # sshd needs its own full path
     with log.open("wb") as output:

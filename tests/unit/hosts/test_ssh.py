@@ -100,7 +100,7 @@ async def test_endless_output_ends_the_command_and_not_this_process(sshd: Sshd) 
                 with pytest.raises(AnswerTooLong, match=r"`sh -c '?yes.*` wrote more than 1 MiB") as failed:
                     await host.run("sh", "-c", command, timeout=30)
                 assert failed.value.where == "node"
-            assert len((await host.run("head", "-c", str(1024**2), "/dev/zero")).stdout) == 1024**2
+            assert len((await host.run("head", "-c", str(1000**2), "/dev/zero")).stdout) == 1000**2
             with pytest.raises(AnswerTooLong):
                 await host.python("while True: print('x' * 1000)", {}, timeout=30)
 

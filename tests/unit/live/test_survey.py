@@ -116,7 +116,7 @@ def test_nodes_outside_the_cluster_file_are_read(monkeypatch: pytest.MonkeyPatch
 
     async def connect(endpoint: Endpoint, _config: Path | None) -> SimpleNamespace:
         reached.append(endpoint)
-        return SimpleNamespace(is_closed=lambda: False, abort=lambda: None)
+        return SimpleNamespace(is_closed=lambda: False, abort=lambda: None, get_extra_info=lambda _: endpoint.user)
 
     async def python(host: Host, _program: str, _request: object) -> dict[str, Any]:
         return answer(host.name)
