@@ -7,7 +7,6 @@ nova-compute registers itself. But the scheduler starts servers only on hosts in
 `nova-manage cell_v2 discover_hosts` adds them.
 """
 
-import asyncio
 import time
 from collections.abc import Awaitable, Callable, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -23,6 +22,7 @@ from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_host, inspect_hosts, states_of
+from quorate.hosts.turns import in_turns
 from quorate.hosts.waiting import until
 from quorate.progress import Progress, Say
 from quorate.services import compute
@@ -233,7 +233,7 @@ class ComputeNodes:
         return state
 
     async def _each(self, work: Callable[[str], Awaitable[None]]) -> dict[str, QuorateError]:
-        """Does the work for all compute nodes in parallel. Returns the errors."""
+        """Does the work for all compute nodes, many at a time. Returns the errors."""
 
         async def one(name: str) -> QuorateError | None:
             try:
@@ -242,7 +242,7 @@ class ComputeNodes:
                 return error
             return None
 
-        answers = await asyncio.gather(*map(one, self._steps))
+        answers = await in_turns(self._hosts, self._steps, one)
         return {name: error for name, error in zip(self._steps, answers, strict=True) if error}
 
     async def _do(self, change: Change, steps: Sequence[Planned], view: View, result: Result, say: Say) -> None:

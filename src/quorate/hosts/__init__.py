@@ -6,6 +6,7 @@ ssh          runs commands and programs on hosts, and writes files
 streams      runs programs that send or receive large data
 connecting   logs in to a host
 sudo         runs the commands of another user as root
+turns        works on hundreds of hosts, with a limited number of connections
 errors       the possible failures, each with its solution
 inspection   reads the state of many hosts, each in one round trip
 facts        what can be asked about a host, and what was found

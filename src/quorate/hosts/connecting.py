@@ -5,6 +5,7 @@ from the `ssh_config` in the state folder, or else from the user's own `~/.ssh/c
 """
 
 import asyncio
+import contextlib
 import os
 from dataclasses import dataclass
 from pathlib import Path
@@ -30,8 +31,10 @@ class Endpoint:
     port: int = 22
 
 
-async def connect(endpoint: Endpoint, ssh_config: Path | None) -> asyncssh.SSHClientConnection:
-    """Logs in.
+async def connect(
+    endpoint: Endpoint, ssh_config: Path | None, jumps: asyncio.Semaphore | None = None
+) -> asyncssh.SSHClientConnection:
+    """Logs in. Logins through a jump host wait for `jumps`.
 
     Raises:
         Unreachable, KeyRefused, HostKeyUnknown, HostKeyChanged: each with the host, its address and a solution.
@@ -50,8 +53,9 @@ async def connect(endpoint: Endpoint, ssh_config: Path | None) -> asyncssh.SSHCl
     where = f"{endpoint.name} ({address})"
     known = _KnownHosts(where, settings.get("UserKnownHostsFile", ["~/.ssh/known_hosts"]))
     recorder = _HostKeyRecorder()
+    is_indirect = settings.get("ProxyJump") or settings.get("ProxyCommand")
     try:
-        async with asyncio.timeout(CONNECT_TIMEOUT):
+        async with jumps if jumps and is_indirect else contextlib.nullcontext(), asyncio.timeout(CONNECT_TIMEOUT):
             return await asyncssh.connect(
                 endpoint.address,
                 port=() if settings.get("Port") else endpoint.port,

@@ -6,7 +6,7 @@ import contextlib
 import json
 import shlex
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import TracebackType
@@ -28,6 +28,7 @@ LONGEST_ANSWER = 256 * 1024**2
 """Bytes that a command may write. The longest answers have the journal of a failed drill."""
 PIECE = 1 << 18
 SESSIONS = 8  # sshd_config(5), MaxSessions: 10 by default
+JUMPS = 8  # logins at a time through a jump host. MaxStartups: from 10 on, it drops some
 
 # Reads the program's length and the program, which then reads the request. This takes one round trip, and no process
 # list shows the program or the request.
@@ -220,6 +221,7 @@ class Hosts:
         self._ssh_config = ssh_config
         self._connected: dict[str, Host] = {}
         self._locks = {name: asyncio.Lock() for name in self._endpoints}
+        self._jumps = asyncio.Semaphore(JUMPS)
 
     def beside(self, endpoint: Endpoint) -> "Hosts":
         """Another host, with the same user and SSH configuration."""
@@ -245,6 +247,16 @@ class Hosts:
             host._connection.abort()  # closing it properly would wait for hosts without power
         self._connected.clear()
 
+    @contextlib.contextmanager
+    def briefly(self, name: str) -> Iterator[None]:
+        """Closes the connection to a host at the end, unless it had one before."""
+        is_new = name not in self._connected
+        try:
+            yield
+        finally:
+            if is_new and (host := self._connected.pop(name, None)):
+                host._connection.abort()
+
     async def host(self, name: str) -> Host:
         """The connected host with this name.
 
@@ -254,7 +266,7 @@ class Hosts:
         async with self._locks[name]:
             host = self._connected.get(name)
             if host is None or not host.connected:
-                host = Host(name, await connect(self._endpoints[name], self._ssh_config))
+                host = Host(name, await connect(self._endpoints[name], self._ssh_config, self._jumps))
                 try:
                     await host._become_root()
                 except BaseException:

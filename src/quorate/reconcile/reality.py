@@ -1,12 +1,12 @@
 """The servers that the compute nodes really have."""
 
-import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate import node
 from quorate.errors import HostError
 from quorate.hosts import Hosts
+from quorate.hosts.turns import in_turns
 
 TIMEOUT = 120.0
 
@@ -50,7 +50,7 @@ async def look(hosts: Hosts, names: Iterable[str]) -> Reality:
         return [Domain(host=name, **each) for each in answer]
 
     names = tuple(names)
-    answers = dict(zip(names, await asyncio.gather(*map(ask, names)), strict=True))
+    answers = dict(zip(names, await in_turns(hosts, names, ask), strict=True))
     found = sorted((each for domains in answers.values() for each in domains or ()), key=lambda each: each.is_running)
     silent = tuple(name for name, domains in answers.items() if domains is None)
     return Reality({each.id: each for each in found}, frozenset(names) - {*silent}, silent)

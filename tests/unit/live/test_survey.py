@@ -114,7 +114,7 @@ def test_nodes_outside_the_cluster_file_are_read(monkeypatch: pytest.MonkeyPatch
     """beta is only in corosync.conf."""
     reached: list[Endpoint] = []
 
-    async def connect(endpoint: Endpoint, _config: Path | None) -> SimpleNamespace:
+    async def connect(endpoint: Endpoint, *_: object) -> SimpleNamespace:
         reached.append(endpoint)
         return SimpleNamespace(is_closed=lambda: False, abort=lambda: None, get_extra_info=lambda _: endpoint.user)
 
