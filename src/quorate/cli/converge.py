@@ -25,6 +25,7 @@ from quorate.live.settling import settle
 from quorate.progress import Progress, Say, Silent
 from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import locked
+from quorate.steps.host import clocks
 from quorate.steps.storage import volume_stores
 from quorate.steps.storage.ceph_access import ceph_steps
 from quorate.steps.storage.stores import store_steps
@@ -47,7 +48,10 @@ def plan(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None
 
     async def look() -> tuple[Plan, Result]:
         async with site.hosts() as hosts:
-            return await (await _converging(site, hosts)).plan(), await _compute_nodes(site, hosts).plan()
+            prospect = await (await _converging(site, hosts)).plan()
+            result = await _compute_nodes(site, hosts).plan()
+            result.notices += await _clocks(site, hosts, result)
+            return prospect, result
 
     prospect, compute_nodes = asyncio.run(look())
     planned = [*prospect.planned, *(each for each, _ in compute_nodes.done)]
@@ -134,6 +138,8 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
             of_compute_nodes = await _compute_nodes(site, hosts).apply(shown, verbose=verbose)
             outcome.done += of_compute_nodes.done
             outcome.notices += of_compute_nodes.notices
+            if any(each.clock for each in outcome.view.values()):
+                outcome.notices += await _clocks(site, hosts, of_compute_nodes)
             outcome.compute_failures = of_compute_nodes.failures
             return outcome
 
@@ -160,6 +166,7 @@ async def _converging(site: Site, hosts: Hosts) -> Converging:
         cluster = cluster.model_copy(update={"size": size})
         design = work_out(cluster)
         all_steps = steps(design, site.secret)
+    all_steps = (*map(clocks.InstallChrony, cluster.nodes), *all_steps)
     # The inspection also collects the state that `live` needs. So a run without changes needs no second one.
     all_steps = (*all_steps, *ceph_steps(cluster, all_steps, site.secret), *store_steps(cluster, all_steps))
     return Converging(cluster, design, all_steps, hosts, also=requests(design))
@@ -167,6 +174,11 @@ async def _converging(site: Site, hosts: Hosts) -> Converging:
 
 def _compute_nodes(site: Site, hosts: Hosts) -> ComputeNodes:
     return ComputeNodes(site.cluster, site.design, site.secret, hosts)
+
+
+async def _clocks(site: Site, hosts: Hosts, result: Result) -> list[str]:
+    working = [name for name in site.cluster.compute_nodes if name not in result.failures]
+    return await clocks.look(hosts, site.cluster.nodes, working)
 
 
 def _failures(errors: Mapping[str, QuorateError]) -> list[str]:

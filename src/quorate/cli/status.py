@@ -20,6 +20,7 @@ from quorate.live import NodeState, Replica, State, ovn, unmet
 from quorate.live.settling import read_twice
 from quorate.services.parts import Clone
 from quorate.site import DEFAULT_FILE, Site
+from quorate.steps.host import clocks
 from quorate.steps.removal import aside
 from quorate.steps.removal.aside import Aside
 from quorate.steps.storage import volume_stores
@@ -34,7 +35,7 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
     """Show nodes, quorum, links, fencing, services, replication and failures.
 
     Exit status 0: the cluster is healthy and redundant.
-    1: something is missing or has failed. Warnings about backups don't change it.
+    1: something is missing or has failed. Warnings about backups and clocks don't change it.
     """
     site = Site.open(file).enter()
 
@@ -50,10 +51,11 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
             )
             up = [name for name, word in of_compute_nodes.items() if word == compute_nodes.UP]
             of_ovn = await ovn.faults(hosts, site.design, (*reachable, *up))
-            return state, unused, of_compute_nodes, [*of_stores, *of_ovn], of_restore
+            of_clocks = await clocks.look(hosts, reachable, up)
+            return state, unused, of_compute_nodes, [*of_stores, *of_ovn], [*of_restore, *of_clocks]
 
-    state, unused, of_compute_nodes, of_services, of_restore = asyncio.run(look())
-    missing, warnings = unmet(site.design, state) + of_services, backup_warnings.of_running(site, state) + of_restore
+    state, unused, of_compute_nodes, of_services, notices = asyncio.run(look())
+    missing, warnings = unmet(site.design, state) + of_services, backup_warnings.of_running(site, state) + notices
     warnings += [
         f"{each.host} had data that the database may lack. It is set aside in {each.name}. `quorate clean` deletes it."
         for each in unused

@@ -57,6 +57,7 @@ class Request:
     folders: frozenset[str] = frozenset()
     servers: frozenset[str] = frozenset()
     cinder: str = ""
+    clock: bool = False
 
     def __or__(self, other: Self) -> "Request":
         """Both requests in one."""
@@ -84,6 +85,14 @@ class Release:
     id: str = ""
     version: str = ""
     name: str = ""
+
+
+@dataclass(frozen=True)
+class Clock:
+    """The state of time synchronisation."""
+
+    has_daemon: bool
+    is_synchronised: bool
 
 
 @dataclass(frozen=True)
@@ -367,3 +376,5 @@ class HostState:
     """By requested server that accepts no connection: the error."""
     time: float = field(default=0.0, compare=False)
     """The host's clock, in seconds since 1970."""
+    clock: Clock | None = None
+    """None: it has the clock of another machine, as the lab's nodes do; or it wasn't requested."""

@@ -12,6 +12,7 @@ from quorate import node
 from quorate.errors import HostError
 from quorate.hosts.errors import NotRoot, PythonMissing
 from quorate.hosts.facts import (
+    Clock,
     CommandOutput,
     DeviceState,
     DrbdState,
@@ -119,6 +120,7 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         keys={path: _keys(found) if found else None for path, found in answer.get("keys", {}).items()},
         mounted=answer.get("mounted", {}),
         time=answer.get("time", 0.0),
+        clock=Clock(**answer["clock"]) if answer.get("clock") else None,
         unreachable=answer.get("unreachable", {}),
         folders=answer.get("folders", {}),
         texts=answer.get("texts", {}),

@@ -1,6 +1,7 @@
 """Programs that read the state of a node. Each is sent for one run.
 
 host         reads the state of a node, for `quorate apply`, `plan` and `status`
+clock        its part for time synchronisation
 disks        its part for disks, LVM and DRBD
 files        its part for files
 sql          its part for the database

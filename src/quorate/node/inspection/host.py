@@ -29,6 +29,7 @@ Request, each key optional:
     galera: ADDRESS:PORT of `galera.state`, for the state of this host's server, and the data that it has set aside
     router: ADDRESS:PORT of a service whose clients HAProxy sends to one server, to find out to which
     own: patterns of paths, to find Quorate's own files there, with the names of the accounts in them
+    clock: true, for the state of time synchronisation
     numbers: names of users. The answer has their numbers, and those of all system users, which shows the free ones
 """
 
@@ -46,7 +47,7 @@ import time
 
 from quorate.node.galera import aside as galera_aside
 from quorate.node.galera.servers import galera_state, routed_to
-from quorate.node.inspection import disks, files, sql
+from quorate.node.inspection import clock, disks, files, sql
 from quorate.node.inspection.files import entries, read
 
 TYPE_CHECKING = False
@@ -137,6 +138,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "free": disks.free("/", "/usr", "/var"),
         "boot": read("/proc/sys/kernel/random/boot_id").strip(),
         "time": time.time(),
+        "clock": clock.state() if request.get("clock") else None,
         "drbd": replication,
         "drbd_hosts": disks.drbd_hosts("/etc/drbd.d"),
         "packages": packages(results["packages"]["stdout"]) if "packages" in results else {},

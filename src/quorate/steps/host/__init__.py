@@ -2,6 +2,7 @@
 
 users        owners of replicated data, with the same numbers on all hosts of a volume
 packages     Debian packages, installed without starting services
+clocks       time synchronisation, and warnings about clocks
 programs     the package with Quorate's own programs
 files        configuration files and secrets
 interfaces   the hosts' interfaces to provider networks
