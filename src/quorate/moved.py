@@ -247,6 +247,7 @@ RENAMED = {
     "cli.converge.PATIENCE": "SETTLE_TIMEOUT",
     "cli.demo.CLOUD_PATIENCE": "CLOUD_READY_TIMEOUT",
     "converge.compute_nodes.PATIENCE": "UP_TIMEOUT",
+    "converge.obstacles.of_compute_node": "of_host",
     "drill.server.cloud.PATIENCE": "STALL_TIMEOUT",
     "node.agents.backing_disk.PATIENCE": "STALL_TIMEOUT",
     "node.agents.galera_server.PATIENCE": "START_WAIT",

@@ -15,8 +15,9 @@ from quorate.cli import clouds
 from quorate.cli.backup_site import save_settings
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
-from quorate.converge import ComputeNodes, Converging, Outcome, Plan, Planned, failed_starts, sizes, steps
+from quorate.converge import ComputeNodes, Converging, Outcome, Phase, Planned, failed_starts, sizes, steps
 from quorate.converge.compute_nodes import Result
+from quorate.converge.requirements import all_at_once, unmet
 from quorate.design import work_out
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
@@ -46,17 +47,26 @@ def plan(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None
     site.require_bmcs()
     site.enter().warn()
 
-    async def look() -> tuple[Plan, Result]:
+    async def look() -> tuple[list[Planned], list[str]]:
         async with site.hosts() as hosts:
-            prospect = await (await _converging(site, hosts)).plan()
+            async with all_at_once(site.cluster, site.design, hosts):
+                prospect = await (await _converging(site, hosts)).plan()
             result = await _compute_nodes(site, hosts).plan()
-            result.notices += await _clocks(site, hosts, result)
-            return prospect, result
+            due = [*prospect.planned, *(each for each, _ in result.done)]
+            bare = [each.step.host for each in due if each.step.host and each.step.phase is Phase.PYTHON]
+            found = await unmet(site.cluster, site.design, hosts, bare)
+            return due, [
+                *prospect.notices,
+                *result.notices,
+                *await _clocks(site, hosts, result),
+                *(f"`apply` will refuse {each.host}: {each.what}. {each.todo}" for each in found),
+                *_failures(result.failures),
+            ]
 
-    prospect, compute_nodes = asyncio.run(look())
-    planned = [*prospect.planned, *(each for each, _ in compute_nodes.done)]
+    planned, warnings = asyncio.run(look())
     if output is Format.JSON:
         print(json.dumps([_as_json(each) for each in planned], indent=2))
+        _warn(warnings)
         return
     console = Console(highlight=False, soft_wrap=True)
     phase = None
@@ -70,8 +80,7 @@ def plan(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None
         if planned
         else "No changes needed: all hosts match the cluster file."
     )
-    _warn((*prospect.notices, *compute_nodes.notices))
-    _warn(_failures(compute_nodes.failures))
+    _warn(warnings)
 
 
 def apply(
@@ -126,8 +135,9 @@ def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False
 
     async def bring_about() -> Outcome:
         async with site.hosts() as hosts:
-            converging = await _converging(site, hosts)
-            outcome = await converging.apply(shown, verbose=verbose)
+            async with all_at_once(site.cluster, site.design, hosts):
+                converging = await _converging(site, hosts)
+                outcome = await converging.apply(shown, verbose=verbose)
             state = interpret(outcome.view, site.design)
             if outcome.done or faults(site.design, state):
                 with shown.phase("Wait until the cluster is ready") as say:

@@ -10,6 +10,7 @@ apply          runs the steps that are due, phase by phase
 plan           the steps of a design, and those that are due
 sizes          the size of the controllers, for the number of API processes
 obstacles      checks the hosts for problems that an operator must solve first
+requirements   all such problems of all hosts, in one report
 compute_nodes  the compute nodes, after the controllers
 failed_starts  resources that couldn't start, as the cause of a failed step
 summary        one line of progress for the short steps of a host

@@ -226,7 +226,7 @@ class ComputeNodes:
         """Raises HostError, and Obstructed if an operator must solve a problem first."""
         asked = time.time()
         state = await inspect_host(self._hosts, name, self._requests[name])
-        found = obstacles.of_compute_node(self._cluster, self._design, state)
+        found = obstacles.of_host(self._cluster, self._design, state)
         found += hypervisors.obstacles(self._cluster.name, state, asked, time.time())
         found += volume_stores.obstacles(self._cluster, state, self._steps[name])
         if found:

@@ -79,8 +79,8 @@ def find(cluster: Cluster, design: Design, view: View, all_steps: Sequence[Step]
     ]
 
 
-def of_compute_node(cluster: Cluster, design: Design, state: HostState) -> list[Obstacle]:
-    """All obstacles on a compute node. Pure."""
+def of_host(cluster: Cluster, design: Design, state: HostState) -> list[Obstacle]:
+    """The obstacles that any host can have, controller or compute node. Pure."""
     return [*_host(design, state), *interfaces.obstacles(cluster, state)]
 
 

@@ -9,6 +9,7 @@ sudo         runs the commands of another user as root
 turns        works on hundreds of hosts, with a limited number of connections
 errors       the possible failures, each with its solution
 inspection   reads the state of many hosts, each in one round trip
+bare         reads the basic facts of a host without Python
 facts        what can be asked about a host, and what was found
 generations  DRBD's identifiers, which show the copy with the latest data
 pacemaker    Pacemaker's status of the cluster: whose counts, and what it contains

@@ -176,7 +176,7 @@ def test_an_interface_to_a_provider_network_exists_and_has_no_address(found: str
     host = cluster.compute_nodes["cmp1"]
     assert obstacles.links(cluster, host).interfaces == {"eno2"}
     state = dataclasses.replace(World().states["cmp1"], interfaces={"eno2": found})
-    complaints = [each.what for each in obstacles.of_compute_node(cluster, work_out(cluster), state)]
+    complaints = [each.what for each in obstacles.of_host(cluster, work_out(cluster), state)]
     assert [complaint in each for each in complaints] == ([True] if complaint else [])
 
 

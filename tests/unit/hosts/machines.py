@@ -13,6 +13,7 @@ from tests.programs import need
 START = """\
 cd {folder}
 hostname {name}
+ip link set lo up
 mount -t tmpfs -o mode=755 run /run
 mkdir /run/sshd /run/dev
 cp -a /dev/null /dev/zero /dev/urandom {devices} /run/dev
@@ -23,6 +24,7 @@ install -m 644 key.pub /run/keys
 replace() {{ cat >/run/new; mount --bind /run/new "$1"; rm /run/new; }}
 printf '%s:*:%s::/:/bin/sh\\n' root 0:0 toor 0:0 sshd 99:65534 deploy 4242:65534 | replace /etc/passwd
 printf '%s: files\\n' passwd group hosts | replace /etc/nsswitch.conf
+printf 'ID=debian\\nVERSION_ID=13\\n' | replace /etc/os-release
 mkdir /usr/local/sbin
 program() {{ printf '#!/bin/sh\\n%s\\n' "$2" >/usr/local/sbin/$1; chmod +x /usr/local/sbin/$1; }}
 link() {{ ip link add "$1" up type veth peer "$1p"; ip link set "$1p" up; ip address add "$2" dev "$1"; }}

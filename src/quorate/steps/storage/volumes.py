@@ -20,7 +20,7 @@ from typing import ClassVar
 
 from quorate.errors import Refused
 from quorate.hosts import Host, Hosts, Result, pacemaker
-from quorate.hosts.facts import LogicalVolume, Request
+from quorate.hosts.facts import HostState, LogicalVolume, Request
 from quorate.progress import Say
 from quorate.services.parts import Volume
 from quorate.steps import locks, marks
@@ -236,30 +236,35 @@ class CreateMetadata:
 def obstacles(cluster: str, volumes: tuple[Volume, ...], view: View) -> Iterator[Obstacle]:
     """Reasons not to touch the devices of the volumes."""
     for host in sorted({host for volume in volumes for host in volume.hosts}):
-        state = view[host]
-        if not state.python:
-            continue  # the host isn't inspected yet
-        needed: dict[str, int] = {}
-        for volume in volumes:
-            if host in volume.hosts:
-                device = volume.backing[host]
-                needed[device] = needed.get(device, devices.EXTENT) + backing_size(volume) + devices.EXTENT
-        for device, size in needed.items():
-            yield from devices.obstacles(cluster, device, size, state)
-        if not state.modules.get("drbd", True):
-            yield Obstacle(
-                host,
-                "its kernel has no DRBD module",
-                "Boot Debian's standard kernel (linux-image-amd64). The cloud kernel has no DRBD.",
-            )
-        elif state.drbd_version and not state.drbd_version.startswith("8.4"):
-            yield Obstacle(
-                host,
-                f"DRBD {state.drbd_version} is loaded, but Quorate needs 8.4, the version in Debian's kernel",
-                "Remove the other module (package drbd-dkms) and reboot.",
-            )
+        if view[host].python:  # otherwise it isn't inspected yet
+            yield from host_obstacles(cluster, volumes, view[host])
     for volume in volumes:
         yield from _volume_obstacles(volume, view)
+
+
+def host_obstacles(cluster: str, volumes: tuple[Volume, ...], state: HostState) -> Iterator[Obstacle]:
+    """Those of the reasons that one host shows: its devices and its kernel."""
+    needed: dict[str, int] = {}
+    for volume in volumes:
+        if state.host in volume.hosts:
+            device = volume.backing[state.host]
+            needed[device] = needed.get(device, devices.EXTENT) + backing_size(volume) + devices.EXTENT
+    for device, size in needed.items():
+        yield from devices.obstacles(cluster, device, size, state)
+    if not needed:
+        return
+    if not state.modules.get("drbd", True):
+        yield Obstacle(
+            state.host,
+            "its kernel has no DRBD module",
+            "Boot Debian's standard kernel (linux-image-amd64). The cloud kernel has no DRBD.",
+        )
+    elif state.drbd_version and not state.drbd_version.startswith("8.4"):
+        yield Obstacle(
+            state.host,
+            f"DRBD {state.drbd_version} is loaded, but Quorate needs 8.4, the version in Debian's kernel",
+            "Remove the other module (package drbd-dkms) and reboot.",
+        )
 
 
 def notices(volumes: tuple[Volume, ...], view: View) -> Iterator[str]:
