@@ -5,6 +5,7 @@ errors to standard error.
 
 main               entry point; turns errors into messages and exit statuses
 outline            the commands with their summaries, for `--help` and completion
+discover           `discover`: a first cluster file from existing hosts
 cluster            `init` and `show`: create secrets, print the complete cluster file
 check              `check`: weaknesses, predicted failures and recovery times
 check_input        the files that `check` gets, in any form

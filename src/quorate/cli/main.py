@@ -17,6 +17,7 @@ from quorate.errors import QuorateError
 
 INTERRUPTED = 130
 MODULES = {
+    "discover": "discover",
     "init": "cluster",
     "show": "cluster",
     "schema": "cluster",

@@ -6,6 +6,7 @@
 import typer
 
 SUMMARIES = {
+    "discover": "Read hosts over SSH, and write a cluster file for them. Changes nothing on the hosts.",
     "init": "Create missing secrets and certificates next to the cluster file. Existing ones are kept.",
     "show": "Print the cluster file with all defaults filled in, and the origin of each value.",
     "schema": "Print the JSON Schema of cluster files, for editors.",

@@ -84,8 +84,9 @@ def of_host(cluster: Cluster, design: Design, state: HostState) -> list[Obstacle
     return [*_host(design, state), *interfaces.obstacles(cluster, state)]
 
 
-def _host(design: Design, state: HostState) -> Iterator[Obstacle]:
-    release, wanted = state.release, design.all_hosts[state.host]
+def of_system(state: HostState, needed: int) -> Iterator[Obstacle]:
+    """Those that need no design: release, name, addresses, and less than `needed` bytes of free space. Pure."""
+    release = state.release
     if release.id != "debian" or release.version != RELEASE:
         yield Obstacle(
             state.host,
@@ -107,8 +108,6 @@ def _host(design: Design, state: HostState) -> Iterator[Obstacle]:
                 f"it doesn't have the address {address}",
                 "Configure the address on this host, or correct it in the cluster file.",
             )
-    missing = [name for name in wanted.packages if name not in state.packages]
-    needed = SPACE if missing else SPACE_INSTALLED
     for path, free in state.free.items():
         if free < needed:
             yield Obstacle(
@@ -116,6 +115,13 @@ def _host(design: Design, state: HostState) -> Iterator[Obstacle]:
                 f"too little space on {path}: {free // 1024**2} MiB are free, {needed // 1024**2} MiB are needed",
                 "Free some space (apt-get clean, journalctl --vacuum-size=100M), or enlarge the file system.",
             )
+
+
+def _host(design: Design, state: HostState) -> Iterator[Obstacle]:
+    wanted = design.all_hosts[state.host]
+    yield from of_system(state, SPACE_INSTALLED if state.packages.keys() >= set(wanted.packages) else SPACE)
+    if not state.python:
+        return
     sockets = {unit.name.removesuffix(".socket") for unit in wanted.units if unit.enabled}
     for unit in wanted.units:
         if unit.name.removesuffix(".service") in sockets:

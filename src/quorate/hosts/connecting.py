@@ -162,5 +162,5 @@ def _unreachable(where: str, what: str) -> Unreachable:
     return Unreachable(
         f"it can't be reached: {what}",
         where=where,
-        todo="Check that it is up, that its address in the cluster file is right, and that sshd runs.",
+        todo="Check that it is up, that its address is right, and that sshd runs.",
     )

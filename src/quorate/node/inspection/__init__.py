@@ -6,6 +6,7 @@ disks        its part for disks, LVM and DRBD
 files        its part for files
 sql          its part for the database
 bare.sh      reads the basic facts of a host without Python
+hardware.sh  lists its disks, neighbours and BMC, for `quorate discover`
 logins       tests accounts at the services of a node
 ceph_access  tests keys and pools of Ceph
 paths        tests the MTU of networks, and DNS names
