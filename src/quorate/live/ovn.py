@@ -11,6 +11,7 @@ from collections.abc import Collection
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts, Result
+from quorate.hosts.turns import in_turns
 from quorate.services.network import chassis, ovn
 
 ANSWER_LIMIT = 5.0
@@ -87,5 +88,5 @@ async def _read(hosts: Hosts, design: Design, names: Collection[str]) -> list[st
     on = _having(design, ovn.NORTHBOUND.unit, names)
     found = await asyncio.gather(*(server(each, name) for each in ovn.DATABASES for name in on), *map(recovery, on))
     if not any(found):  # they would explain the disconnected chassis
-        found = await asyncio.gather(*map(client, _having(design, chassis.CONTROLLER, names)))
+        found = await in_turns(hosts, _having(design, chassis.CONTROLLER, names), client)
     return [sentence for sentence in found if sentence]

@@ -41,7 +41,9 @@ async def survey(hosts: Hosts, name: str) -> Documents:
     units = _units(answer)
     others = {each.name: each.addresses for each in conf.members if each.name != own and each.addresses} if conf else {}
     unknown = [
-        Endpoint(each, addresses[min(addresses)]) for each, addresses in others.items() if each not in hosts.names
+        Endpoint(each, addresses[min(addresses)], hosts.user)
+        for each, addresses in others.items()
+        if each not in hosts.names
     ]
     async with Hosts(unknown) as more:
         found = await asyncio.gather(

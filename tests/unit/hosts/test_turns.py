@@ -13,6 +13,7 @@ from quorate.converge import ComputeNodes
 from quorate.design import work_out
 from quorate.hosts import CommandFailed, Endpoint, Hosts
 from quorate.hosts.turns import AT_ONCE, in_turns
+from quorate.live import ovn
 from quorate.progress import Silent
 from quorate.reconcile import reality
 
@@ -64,6 +65,14 @@ async def test_each_compute_node_gets_its_turn(tmp_path, cloud):
             assert [name for name, error in result.failures.items() if isinstance(error, CommandFailed)] == NAMES
         await reality.look(hosts, NAMES)
     assert len(counts) == 900 and 1 < max(counts) <= AT_ONCE
+
+
+@runs
+async def test_status_asks_each_chassis_in_turn(tmp_path, cloud, monkeypatch):
+    monkeypatch.setattr(ovn, "ANSWER_LIMIT", 60)
+    async with counted(tmp_path) as (hosts, counts):
+        assert len(await ovn._read(hosts, cloud[1], NAMES)) == 300
+    assert max(counts) <= AT_ONCE
 
 
 @runs
