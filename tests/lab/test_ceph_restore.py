@@ -107,7 +107,13 @@ def test_a_server_outlives_all_controllers(reference: Site, tmp_path: Path) -> N
         machine.erase()
     reference.quorate("lab", "up")
     assert "Ready" in reference.quorate("apply", status=None).stdout, "except for compute nodes, which Nova lacks"
+    (idle,) = {"cmp1", "cmp2"} - {before[HOST]}
+    reference.on(idle, "systemctl", "restart", "nova-compute")  # as after a power cut
+    records = "SELECT host FROM nova.compute_nodes"
+    await_that(lambda: reference.sql("ctl1", records) == idle, "only the restarted node has a new record")
     restore(reference, tmp_path)
+    await_that(lambda: "NRestarts=1" in reference.on(idle, "systemctl", "show", "nova-compute"), "its restart")
+    await_that(lambda: {*reference.json("status", status=None)["compute_nodes"].values()} == {"up"}, "both are up")
 
     assert_writes(reference, before["addresses"]["first"][-1])
     assert reference.on(before[HOST], *process) == qemu
@@ -115,4 +121,4 @@ def test_a_server_outlives_all_controllers(reference: Site, tmp_path: Path) -> N
     openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
     assert first(reference)[HOST] != before[HOST]
     test_key_manager.assert_attaches(reference, encrypted)
-    reference.quorate("verify", "--only", "test_create_server.ServersTestJSON.*smoke")
+    reference.quorate("verify", timeout=2400)

@@ -36,7 +36,7 @@ def run(folder: Path, answers: str) -> subprocess.CompletedProcess[str]:
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_text(content)
         (folder / path.partition("/")[0] / "__init__.py").touch()  # otherwise one that is installed comes first
-    patches = ("neutron_retries", "compute_identity", "snapshot_locations")
+    patches = ("neutron_retries", "compute_identity", "compute_record", "snapshot_locations")
     write_modules(folder, "patches/compute_node", {f"patches/{name}": NO_PATCH for name in patches})
     text = node.source("patches/compute_node")
     assert "\nINTERVAL = 5\n" in text

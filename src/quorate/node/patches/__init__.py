@@ -14,6 +14,7 @@ lost_builds         gives servers whose creation was interrupted the state ERROR
 compute_node        nova-compute, which waits until Placement and Identity have a server
 snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph
 compute_identity    gives a reinstalled compute node its UUID back
+compute_record      keeps nova-compute in agreement with a restored database
 network_api         Neutron's API, loaded once for all its processes
 network_workers     Neutron's other programs, loaded once for all of them
 guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver
