@@ -63,8 +63,8 @@ async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], by
     host = await tasks.any_of(hosts, design, "identity")
     schema = next(each for each in design.schemas if each.name == databases.IDENTITY)
     steps = (
-        identity.bootstrap(host.name, schema, secret),
-        identity.register(design.endpoints, design.accounts, (host.name,), secret),
+        identity.bootstrap(host.name, schema, secret, design.region),
+        identity.register(design.endpoints, design.accounts, (host.name,), secret, design.region),
     )
     requests = defaultdict(
         Request, databases.create(design.schemas, design.services["database"].hosts, secret).requests()
