@@ -15,6 +15,7 @@ nav:
       - status.md
       - change.md
       - endpoints.md
+      - fencing.md
       - compute-nodes.md
       - external-networks.md
       - ceph.md

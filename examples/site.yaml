@@ -22,7 +22,7 @@ nodes:
       management: {address: "10.20.0.[11-13]", nic: eno1}
       public: {address: "192.0.2.[1-3]", nic: eno2}
       storage: {address: "10.22.0.[11-13]", nic: [ens1f0, ens2f0]}
-    bmc: {ipmi: "10.29.0.[11-13]"}
+    bmc: {redfish: "bmc-ctl[1-3].example.org", ca: bmcs}
 
 compute-groups:
   general:

@@ -236,7 +236,9 @@ MOVED = {
 SPLIT = {
     "cli.backup_site": "backup.site",
     "cli.site": "site",
+    "cluster.defaults": "cluster.bmc",
     "cluster.document": "cluster.syntax",
+    "cluster.twin": "cluster.twin_bmcs",
     "services.database": "services.database.mariadb",
 }
 """Modules that have given names to another one."""

@@ -11,6 +11,7 @@ from hypothesis import settings
 from tests.programs import need
 
 from quorate.cluster import defaults
+from quorate.cluster.bmc import BMC_TIMEOUT, BMC_WAIT
 from quorate.cluster.model import Bmc, Cluster, Database, Link, Network, Node, Objective, Services, Use
 
 # Debian leaves these folders out of an ordinary user's path; crm_simulate, mariadbd and haproxy are there.
@@ -69,8 +70,8 @@ def cluster() -> Cluster:
             bmc=Bmc(
                 ipmi=IPv4Address(f"10.29.0.{10 + number}"),
                 user="admin",
-                timeout=defaults.BMC_TIMEOUT,
-                wait=defaults.BMC_WAIT,
+                timeout=BMC_TIMEOUT,
+                wait=BMC_WAIT,
             ),
             data="/dev/disk/by-partlabel/quorate-data",
         )

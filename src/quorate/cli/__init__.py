@@ -26,6 +26,7 @@ drill_table        tables of faults and of drill results
 drill_tools        the tools that faults use: power, links, BMCs and others
 report             `report`: an HTML page of saved drills, and the comparison of two sets
 lab                `lab`: a copy of the cluster on this machine
+lab_bmcs           the BMCs and outlets of the lab for a cluster file
 lab_spec           the lab for a cluster file
 facility           failures of racks, switches and power feeds in the lab
 demo               `demo`: build a cluster in the lab and measure a failover

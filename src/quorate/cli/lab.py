@@ -11,7 +11,7 @@ import typer
 from rich.console import Console
 from rich.table import Table
 
-from quorate.cli import clouds
+from quorate.cli import clouds, lab_bmcs
 from quorate.cli.facility import Twin
 from quorate.cli.lab_spec import choose_nodes, spec_of
 from quorate.cli.progress import progress
@@ -103,6 +103,7 @@ def bring_up(site: Site, *, bare: bool = False, bmc_delay: float = BMC_SECONDS, 
     for name in {ceph.secret(use, site.cluster) for use in site.cluster.ceph_uses}:
         if not site.secrets.path(name).exists():
             site.secrets.replace(name, new_ceph_key())
+    lab_bmcs.make_secrets(site, spec)
     site.make_secrets()
     site.secrets.create(f"bmc-{name}" for name in site.cluster.compute_nodes)
     clouds.write(site)

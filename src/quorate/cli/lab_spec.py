@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
+from quorate.cli import lab_bmcs
 from quorate.cluster.model import SSH_USER, Cluster, Host, Network, Services
 from quorate.design.model import Design, HostDesign
 from quorate.errors import InputError
@@ -57,7 +58,7 @@ def _needs_kernels(design: Design) -> str:
 def spec_of(site: Site, *, bare: bool = False, nodes: Nodes = Nodes.KERNELS) -> LabSpec:
     """The lab for a site: machines, networks and packages from its cluster file."""
     cluster = site.cluster
-    bmcs = IPv4Network((next(iter(cluster.nodes.values())).bmc.ipmi, 24), strict=False)
+    bmcs = lab_bmcs.network(site)
     return LabSpec(
         name=cluster.name,
         machines=(*_controllers(site), *_compute_nodes(site, bmcs, bare=bare)),
@@ -89,15 +90,17 @@ def _packages(hosts: Mapping[str, HostDesign]) -> tuple[str, ...]:
 
 def _controllers(site: Site) -> Iterator[MachineSpec]:
     for node in site.cluster.nodes.values():
-        bmc = BmcSpec(address=node.bmc.ipmi, user=node.bmc.user, password_file=site.secrets.path(f"bmc-{node.name}"))
+        bmc, outlets = lab_bmcs.bmc(site, node), lab_bmcs.outlets(site, node)
         has_switch = bool(site.cluster.provider_interfaces(node.name))
-        yield MachineSpec(name=node.name, links=_links(site.cluster, node), bmc=bmc, has_switch=has_switch)
+        yield MachineSpec(
+            name=node.name, links=_links(site.cluster, node), bmc=bmc, outlets=outlets, has_switch=has_switch
+        )
 
 
 def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[MachineSpec]:
     """They have an image of their own. Their BMCs get free addresses, because the cluster doesn't use them."""
     software = _software(site.cluster, site.design.compute_hosts, bare=bare)
-    taken = {node.bmc.ipmi for node in site.cluster.nodes.values()}
+    taken = {each.address for node in site.cluster.nodes.values() for each in (node.bmc, *node.bmc.outlets.values())}
     free = (address for address in map(bmcs.__getitem__, range(127, 0, -1)) if address not in taken)
     for node, address in zip(site.cluster.compute_nodes.values(), free, strict=False):
         bmc = BmcSpec(address=address, user="admin", password_file=site.secrets.path(f"bmc-{node.name}"))

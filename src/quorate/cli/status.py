@@ -90,7 +90,7 @@ def show(design: Design, state: State, missing: list[str], compute: Mapping[str,
             node.name,
             _node(node),
             _links(state, node.name),
-            _good(state.fencing[node.name], " on " in state.fencing[node.name]),
+            _good(state.fencing[node.name], state.has_all_fence_devices(node.name)),
         )
     console.print(nodes)
 

@@ -11,6 +11,7 @@ short_forms        expands lists of hosts, groups of compute nodes and PDUs
 ranges             expands ranges such as `cmp[01-30]`
 schema             the keys of the file, as written
 schema_base        the base of all sections: strict types, no unknown keys
+schema_bmc         the keys of a host's `bmc`
 schema_facility    the keys of the sections `facility` and `waivers`
 json_schema        the keys as a JSON Schema, for editors
 values             checks of single values: addresses, sizes, durations
@@ -22,10 +23,12 @@ interfaces         the port and the adapter that the name of an interface shows
 units              durations and sizes with their units, `30s` and `2GiB`
 defaults           fills in the defaults, and records the origin of every value
 facility_defaults  the same for the facility
+bmc                the same for BMCs and outlets
 provider_networks  the same for provider networks and their gateways
 worked             the origin of every value, and missing values
 checks             checks that compare values with each other
 service_checks     the same for services
+bmc_checks         the same for BMCs and outlets
 facility_checks    the same for the facility
 provider_network_checks  the same for provider networks
 findings           findings with position and fix, and suggestions for misspelt names
@@ -34,4 +37,5 @@ facility           the facility as typed data, with default failure rates and re
 writing            writes a cluster as a cluster file, with the origin of every value
 twin               adapts a site's cluster file to the lab
 twin_hosts         selects and adapts its compute nodes
+twin_bmcs          adapts its BMCs and outlets
 """

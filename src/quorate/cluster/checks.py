@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address
 from itertools import product
 
+from quorate.cluster import bmc_checks
 from quorate.cluster.ceph import problems as ceph_problems
 from quorate.cluster.defaults import NETWORKS
 from quorate.cluster.facility_checks import problems as facility_problems
@@ -192,8 +193,8 @@ def _hosts(file: File) -> Iterator[_Host]:
             path = (*cluster.place_of(host.name), "links", link.network, "address")
             yield _host(file, path, link.address.ip, f"{host.name} on {link.network}", cluster.networks[link.network])
     for name, host in cluster.all_hosts.items():
-        if host.bmc:
-            yield _host(file, (*cluster.place_of(name), "bmc", "ipmi"), host.bmc.ipmi, f"the BMC of {name}")
+        if host.bmc and (address := bmc_checks.own_address(host.bmc)):
+            yield _host(file, (*cluster.place_of(name), "bmc", host.bmc.kind), address, f"the BMC of {name}")
     for vip_path, owner, vip in _vips(file):
         network = next((network for network in cluster.networks.values() if vip in network.cidr), None)
         if vip_path[0] == "networks":
@@ -344,17 +345,7 @@ def _fronts_have_two_names(file: File) -> Iterator[Problem]:
 
 
 def _every_node_can_be_fenced(file: File) -> Iterator[Problem]:
-    nodes = file.written.nodes or {}
-    if any(body.bmc.ipmi for body in nodes.values()):
-        for name, body in nodes.items():
-            if not body.bmc.ipmi:
-                yield Problem(
-                    "no-bmc",
-                    ("nodes", name, "bmc", "ipmi"),
-                    f"the BMC address of {name} is missing, but other nodes have one",
-                    "Without fencing, its services can't fail over. A default address could belong to another machine.",
-                    f"Write `bmc: {{ipmi: ADDRESS}}` under {name}.",
-                )
+    return bmc_checks.problems(file.written, file.cluster)
 
 
 def _disks_keep_their_names(file: File) -> Iterator[Problem]:

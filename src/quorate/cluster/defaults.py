@@ -9,6 +9,7 @@ from datetime import date, timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import Any, TypeVar
 
+from quorate.cluster.bmc import work_out_bmc
 from quorate.cluster.ceph import work_out_ceph
 from quorate.cluster.facility import Need, Waiver
 from quorate.cluster.facility_defaults import work_out_facility
@@ -20,7 +21,6 @@ from quorate.cluster.model import (
     Api,
     Backup,
     BlockStorage,
-    Bmc,
     Cluster,
     Compute,
     ComputeNode,
@@ -44,7 +44,6 @@ from quorate.cluster.schema import (
     WrittenApi,
     WrittenBackup,
     WrittenBlockStorage,
-    WrittenBmc,
     WrittenCluster,
     WrittenCompute,
     WrittenComputeNode,
@@ -67,13 +66,10 @@ NETWORKS = {
     "management": (IPv4Network("10.20.0.0/24"), frozenset({Use.SSH, Use.RING, Use.API})),
     "storage": (IPv4Network("10.22.0.0/24"), frozenset({Use.RING, Use.REPLICATION})),
 }
-BMC_NETWORK = IPv4Network("10.29.0.0/24")
 FIRST_NODE = 11
 """The host number of the first node on every network; the others follow."""
 FIRST_COMPUTE_NODE = 101
 """The same for compute nodes. It is above all numbers of controllers, so a new controller doesn't change theirs."""
-BMC_TIMEOUT, BMC_WAIT = timedelta(seconds=20), timedelta(seconds=2)
-"""The defaults of fence_ipmilan."""
 TOKEN = timedelta(seconds=1)
 MEMBER_TIMEOUT = timedelta(seconds=3)
 SHORTEST_DISK_TIMEOUT = timedelta(seconds=8)
@@ -233,7 +229,7 @@ def _node(
         links[network.name] = _link(worked, path, network, written.links.get(network.name), free)
     why = "the partition that the operator has labelled so"
     data = worked.choose((*path, "data"), written.data, "/dev/disk/by-partlabel/quorate-data", why)
-    bmc = _bmc(worked, path, number, written.bmc)
+    bmc = work_out_bmc(worked, path, number, written.bmc)
     return Node(name=name, links=links, bmc=bmc, data=data, **_in_facility(worked, path, written))
 
 
@@ -248,9 +244,10 @@ def _compute_node(
 ) -> ComputeNode:
     """A complete compute node."""
     path, bmc = ("compute-nodes", name), None
-    if written.bmc != WrittenBmc():
-        worked.need((*path, "bmc", "ipmi"), written.bmc.ipmi, _NO_ONE.ip, "Write the BMC's address, or remove `bmc`.")
-        bmc = _bmc(worked, path, number, written.bmc)
+    if written.bmc.model_fields_set:
+        kind = written.bmc.kind
+        worked.need((*path, "bmc", kind or "ipmi"), kind, "", "Write the BMC's address, or remove `bmc`.")
+        bmc = work_out_bmc(worked, path, number, written.bmc)
     links = {
         network.name: _link(worked, path, network, written.links.get(network.name), number)
         for network in networks.values()
@@ -293,22 +290,6 @@ def _waivers(worked: Worked, written: Iterable[WrittenWaiver]) -> tuple[Waiver, 
     if waivers:
         worked.origins[("waivers",)] = ("waivers",)
     return tuple(waivers)
-
-
-def _bmc(worked: Worked, node: Path, number: int, written: WrittenBmc) -> Bmc:
-    path = (*node, "bmc")
-    why = f"host number {number} on the BMC network {BMC_NETWORK}"
-    if written.cipher is not None:
-        worked.origins[(*path, "cipher")] = (*path, "cipher")
-    return Bmc(
-        ipmi=worked.choose((*path, "ipmi"), written.ipmi, host_number(BMC_NETWORK, number), why),
-        user=worked.choose((*path, "user"), written.user, "admin", "the usual first account of a BMC"),
-        cipher=written.cipher,
-        timeout=worked.choose((*path, "timeout"), written.timeout, BMC_TIMEOUT, "enough for a slow BMC"),
-        wait=worked.choose((*path, "wait"), written.wait, BMC_WAIT, "a BMC may report the old state for a moment"),
-        via=_need(worked, (*path, "via"), written.via),
-        power=_need(worked, (*path, "power"), written.power),
-    )
 
 
 def _database(

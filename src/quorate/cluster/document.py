@@ -47,7 +47,7 @@ MOST_COPIES = 50_000
 _LINE_BREAK = re.compile("\r\n|[\n\r]")
 _UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 _LEADING_TAB = re.compile(r"^ *\t\s*[^\s#]", re.MULTILINE)
-_MAY_BE_SECRET = re.compile("pass|secret|token|authkey", re.IGNORECASE)
+_MAY_BE_SECRET = re.compile("pass|secret|token|authkey|community|(api|access).?key", re.IGNORECASE)
 
 
 @dataclass

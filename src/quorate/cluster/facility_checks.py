@@ -115,6 +115,8 @@ def _of_cluster(written: WrittenCluster) -> Iterator[tuple[Path, str, str]]:
     for path, node in hosts.items():
         yield from _of_part(path, node)
         yield from _of_part((*path, "bmc"), node.bmc)
+        for name, outlet in (node.bmc.outlets or {}).items():
+            yield from _of_part((*path, "bmc", "outlets", name), outlet)
         for network_name, link in node.links.items():
             yield from _of_need((*path, "links", network_name, "via"), "via", link.via)
 

@@ -86,18 +86,54 @@ class Link(Model):
         return self.nics[0] if len(self.nics) == 1 and ":" not in self.nics[0] else None
 
 
-class Bmc(Model):
-    """The BMC through which other nodes fence this one. Its password is a secret and never in the file."""
+class FenceDevice(Model):
+    """What switches a node off: an outlet of a PDU, or its BMC."""
 
-    ipmi: IPv4Address
-    user: str
-    cipher: int | None = None
+    agent: str | None = None
+    """One of fence-agents. None for a BMC with `ipmi` or `redfish`."""
+    package: str | None = None
+    options: dict[str, Any] = {}
+    """Of the agent. A secret is `{"secret": NAME}`."""
     timeout: timedelta
     """The limit for one request, and for each change of the power state."""
     wait: timedelta
     """The time between a change of the power state and the first question about it."""
     via: Need | None = None
     power: Need | None = None
+
+    @property
+    def address(self) -> IPv4Address | str:
+        """Its address or DNS name. Empty if the options have none."""
+        written = str(self.options.get("ip", self.options.get("ipaddr", "")))
+        try:
+            return IPv4Address(written)
+        except ValueError:
+            return written
+
+
+class Bmc(FenceDevice):
+    """The BMC through which other nodes fence this one. Its password is a secret and never in the file."""
+
+    ipmi: IPv4Address | str | None = None
+    redfish: IPv4Address | str | None = None
+    port: int | None = None
+    user: str = ""
+    cipher: int | None = None
+    privilege: str | None = None
+    ca: str | None = None
+    verify: bool | None = None
+    outlets: dict[str, FenceDevice] = {}
+    """The second fencing level: all of them must be off."""
+
+    @property
+    def kind(self) -> str:
+        """The key that says how to reach it."""
+        return "ipmi" if self.ipmi else "redfish" if self.redfish else "agent"
+
+    @property
+    def address(self) -> IPv4Address | str:
+        """Its address or DNS name."""
+        return self.ipmi or self.redfish or super().address
 
 
 class Host(Model):

@@ -10,6 +10,7 @@ from pydantic import BeforeValidator, Field, field_validator
 from quorate.cluster.ceph import WrittenCeph, WrittenPools, WrittenUsers
 from quorate.cluster.findings import Path
 from quorate.cluster.schema_base import Written
+from quorate.cluster.schema_bmc import WrittenBmc, WrittenFenceDevice
 from quorate.cluster.schema_facility import (
     All,
     Any,
@@ -30,11 +31,7 @@ from quorate.cluster.values import (
     BackupAge,
     BackupInterval,
     BackupPlace,
-    BmcTimeout,
-    BmcUser,
-    BmcWait,
     Cidr,
-    Cipher,
     CpuModel,
     Device,
     DiskTimeout,
@@ -87,18 +84,6 @@ class WrittenLink(Written):
     address: Address = None
     nic: Interfaces = None
     via: Any = None
-
-
-class WrittenBmc(Written):
-    """A node's BMC."""
-
-    ipmi: Address = None
-    user: BmcUser = None
-    cipher: Cipher = None
-    timeout: BmcTimeout = None
-    wait: BmcWait = None
-    via: Any = None
-    power: Any = None
 
 
 class WrittenHost(Written):
@@ -332,9 +317,11 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
     ("nodes", "NODE"): WrittenNode,
     ("nodes", "NODE", "links", "NETWORK"): WrittenLink,
     ("nodes", "NODE", "bmc"): WrittenBmc,
+    ("nodes", "NODE", "bmc", "outlets", "OUTLET"): WrittenFenceDevice,
     ("compute-nodes", "NODE"): WrittenComputeNode,
     ("compute-nodes", "NODE", "links", "NETWORK"): WrittenLink,
     ("compute-nodes", "NODE", "bmc"): WrittenBmc,
+    ("compute-nodes", "NODE", "bmc", "outlets", "OUTLET"): WrittenFenceDevice,
     ("networks", "NETWORK"): WrittenNetwork,
     ("ceph",): WrittenCeph,
     ("ceph", "pools"): WrittenPools,

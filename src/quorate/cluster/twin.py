@@ -8,12 +8,11 @@ The lab has its own network namespace, where the site's addresses conflict with 
 import io
 from collections.abc import Iterator
 from dataclasses import dataclass
-from ipaddress import IPv4Network
 from typing import Any
 
 from ruamel.yaml import YAML
 
-from quorate.cluster import loading, twin_hosts
+from quorate.cluster import loading, twin_bmcs, twin_hosts
 from quorate.cluster.encoding import decode
 from quorate.cluster.model import BlockStorage, Cluster, Database, Image, Messaging
 from quorate.errors import InputError
@@ -24,8 +23,6 @@ LARGEST_VOLUME = 2 << 30
 """Bytes. A volume is synchronised between nodes on this machine, and verified block by block after drills."""
 DATA = "/dev/disk/by-partlabel/quorate-data"
 """The only data device of a machine in the lab."""
-MOST_BMCS = 128
-"""The upper half of the BMC network, a /24, has the addresses of the nodes."""
 
 
 @dataclass(frozen=True)
@@ -57,6 +54,7 @@ def twin(text: bytes, source: str) -> Twin:
     document = yaml.load(decode(text))
     changes = twin_hosts.select(document, loaded, MOST_NODES - len(cluster.nodes))
     changes += [why for why, path in edits if _remove(document, path)]
+    changes += twin_bmcs.adapt(document["nodes"], cluster)
     if not changes:
         return Twin(decode(text), ())
     written = io.StringIO()
@@ -74,13 +72,6 @@ def _edits(cluster: Cluster) -> Iterator[Edit]:
     for name, node in cluster.nodes.items():
         if node.data != DATA:
             yield f"{name} has the data device of the lab", ("nodes", name, "data")
-    if not _bmcs_fit(cluster):
-        for name in cluster.nodes:
-            ipmi = ("nodes", name, "bmc", "ipmi")
-            yield f"the BMC of {name} has another address, because all BMCs of the lab are on one network", ipmi
-    for name, node in cluster.nodes.items():
-        if node.bmc.cipher:
-            yield f"the BMC of {name} reports its supported ciphers, so none is set", ("nodes", name, "bmc", "cipher")
     for name, network in cluster.networks.items():
         if network.link != "ethernet":
             yield f"the network {name} is Ethernet", ("networks", name, "link")
@@ -105,14 +96,6 @@ def _with_secrets(settings: dict[str, Any], above: tuple[str, ...]) -> Iterator[
     for name, value in settings.items():
         if isinstance(value, dict):
             yield from [(*above, name)] if value.keys() == {"secret"} else _with_secrets(value, (*above, name))
-
-
-def _bmcs_fit(cluster: Cluster) -> bool:
-    """Whether all BMCs are in the lower half of one /24 that overlaps no network of the cluster."""
-    addresses = [node.bmc.ipmi for node in cluster.nodes.values()]
-    network = IPv4Network(f"{addresses[0]}/24", strict=False)
-    apart = not any(network.overlaps(other.cidr) for other in cluster.networks.values())
-    return apart and all(address in network and int(address) % 256 < MOST_BMCS for address in addresses)
 
 
 def _remove(document: Any, path: tuple[str, ...]) -> bool:

@@ -17,6 +17,7 @@ from quorate.cluster.model import (
     Compute,
     ComputeNode,
     Database,
+    FenceDevice,
     Host,
     Image,
     Link,
@@ -90,10 +91,11 @@ def _link(link: Link) -> dict[str, Any]:
     return spelled | _needs({"via": link.via})
 
 
-def _bmc(bmc: Bmc) -> dict[str, Any]:
-    spelled: dict[str, Any] = {"ipmi": str(bmc.ipmi), "user": bmc.user}
-    spelled |= {"cipher": bmc.cipher} if bmc.cipher else {}
+def _bmc(bmc: FenceDevice) -> dict[str, Any]:
+    spelled = bmc.model_dump(mode="json", exclude_defaults=True, exclude={"timeout", "wait", "via", "power", "outlets"})
     spelled |= {"timeout": units.write_duration(bmc.timeout), "wait": units.write_duration(bmc.wait)}
+    if isinstance(bmc, Bmc) and bmc.outlets:
+        spelled["outlets"] = {name: _bmc(outlet) for name, outlet in bmc.outlets.items()}
     return spelled | _needs({"via": bmc.via, "power": bmc.power})
 
 

@@ -34,6 +34,7 @@ from quorate.steps.pacemaker.cluster import (
     WaitForQuorum,
     WriteInitialConfiguration,
 )
+from quorate.steps.pacemaker.fence_devices import CheckFenceDevices
 from quorate.steps.removal import departed, departed_compute_nodes, leftovers
 from quorate.steps.step import Phase, Planned, Step, View
 from quorate.steps.storage.replication import Adjust, Initialise
@@ -48,6 +49,7 @@ def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
     return (
         *users.steps(design.volumes),
         *of_hosts,
+        CheckFenceDevices.before(of_hosts, design),
         *_broker_steps(design, secret),
         *_ovn_steps(design),
         *(Initialise(volume) for volume in design.volumes),

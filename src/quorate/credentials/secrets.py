@@ -66,6 +66,19 @@ _KINDS = {
         re.compile(rb"[!-~]{1,20}"),
         "a BMC's password, 1 to 20 printable characters without spaces",
     ),
+    re.compile(r"fence-[a-z0-9-]+"): _Kind(
+        None,
+        re.compile(rb"[ -~]{1,1024}"),
+        "one line of printable ASCII characters",
+        todo="The cluster file names it in the options of a fence agent. Write it into this file, with mode 600.",
+    ),
+    re.compile(r"ca-[a-z0-9-]+"): _Kind(
+        # Not confidential, but whoever can replace it can get the passwords of the BMCs.
+        None,
+        re.compile(rb"(\s*-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----)+"),
+        "certificates in PEM format and nothing else, at most 8 KiB",
+        todo="Write the certificate of the BMC's CA, or its self-signed one, into this file, with mode 600.",
+    ),
     re.compile(r"drbd-[a-z0-9-]+"): _Kind(
         # drbd.conf(5), "shared-secret": at most 64 characters; no quotes, because drbd.conf quotes it
         lambda: _word(32),

@@ -3,7 +3,7 @@
 model      the design's data types
 pacemaker  what every cluster has: Corosync, Pacemaker and its properties
 corosync   corosync.conf
-fencing    a fence device for each node
+fencing    the fence devices of each node
 precedence which service moves first when a node fails or stops
 firewall   closes the cluster's ports to other hosts
 paths      what each host needs of its networks: their MTU, and names
@@ -12,7 +12,7 @@ successors own resource agents that replace others in clusters of earlier releas
 """
 
 from quorate.cluster.model import Cluster
-from quorate.design.fencing import device_id, fencing
+from quorate.design.fencing import devices, fencing
 from quorate.design.firewall import firewall
 from quorate.design.model import Design, HostDesign
 from quorate.design.pacemaker import PROPERTIES, RESOURCE_DEFAULTS, foundation
@@ -28,7 +28,9 @@ __all__ = ["Design", "HostDesign", "secret_names", "work_out"]
 def work_out(cluster: Cluster) -> Design:
     """The design for a cluster. Equal clusters give equal designs."""
     whole = join([foundation(cluster), fencing(cluster), paths(cluster), *parts(cluster)])
-    whole = join([whole, precedence(whole, map(device_id, cluster.nodes)), firewall(cluster, whole.listeners)])
+    fence_devices = tuple(devices(cluster))
+    orders = precedence(whole, (each.resource.id for each in fence_devices))
+    whole = join([whole, orders, firewall(cluster, whole.listeners)])
     return Design(
         cluster=cluster.name,
         hosts={name: _host(name, whole, cluster) for name in cluster.nodes},
@@ -42,6 +44,7 @@ def work_out(cluster: Cluster) -> Design:
         keys=whole.keys,
         endpoints=whole.endpoints,
         accounts=whole.accounts,
+        fence_devices=fence_devices,
         problems=whole.problems,
         region=cluster.region,
         compute_hosts={name: _host(name, whole, cluster) for name in cluster.compute_nodes},

@@ -13,7 +13,7 @@ may be the only thing that prevents the promotion of an outdated replica.
 import copy
 import dataclasses
 import re
-from collections.abc import Container, Iterable, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 
 from lxml import etree
@@ -46,6 +46,7 @@ TAG = "quorate"
 PROPERTY_SET = "cib-bootstrap-options"
 """The set that Pacemaker evaluates first, and that all tools write to. Its other entries aren't Quorate's."""
 DEFAULTS_SET = "quorate-defaults"
+TOPOLOGY = "fencing-topology"
 
 PROBE = Operation("monitor", timeout=60)
 """With it, Pacemaker checks whether a resource runs on a node where it shouldn't.
@@ -75,7 +76,8 @@ def configuration(design: Design) -> Element:
     on_primary = {each.resource for each in design.constraints if isinstance(each, Colocation) and each.with_role}
     resources = [_resource(resource, on_primary) for resource in design.resources]
     constraints = [_constraint(constraint) for constraint in design.constraints]
-    declared = [*properties, *resources, *constraints, defaults]
+    levels = list(_levels(design))
+    declared = [*properties, *resources, *constraints, *levels, defaults]
     references = [_xml("obj_ref", {"id": element.get("id")}) for element in declared]
     return _xml(
         "configuration",
@@ -85,6 +87,7 @@ def configuration(design: Design) -> Element:
             _xml("nodes", {}),
             _xml("resources", {}, resources),
             _xml("constraints", {}, constraints),
+            *([_xml(TOPOLOGY, {}, levels)] if levels else []),
             _xml("tags", {}, [_xml("tag", {"id": TAG}, references)]),
             _xml("rsc_defaults", {}, [defaults]),
         ],
@@ -120,7 +123,10 @@ def merge(current: Element, design: Design) -> Element:
     cib.set("validate-with", _schema(current))
     ours = owned(cib) | {TAG}
     live = _child(cib, "configuration")
-    for section in configuration(design):
+    wanted = configuration(design)
+    if live.find(TOPOLOGY) is not None:  # it may have levels to remove
+        _child(wanted, TOPOLOGY)
+    for section in list(wanted):
         holder = _child(live, section.tag)
         declared = list(section)
         if section.tag == "crm_config":
@@ -250,6 +256,15 @@ def _constraint(constraint: Constraint) -> Element:
                     "symmetrical": None if constraint.symmetrical else "false",
                 },
             )
+
+
+def _levels(design: Design) -> Iterator[Element]:
+    """For each node with outlets: first its BMC, then all outlets. Pacemaker switches all off before any is on."""
+    for bmc in (each for each in design.fence_devices if not each.outlet):
+        outlets = [each.resource.id for each in design.fence_devices if each.target == bmc.target and each.outlet]
+        for index, devices in (("1", bmc.resource.id), ("2", ",".join(outlets))) if outlets else ():
+            id_ = f"fencing-level-{index}-{bmc.target}"
+            yield _xml("fencing-level", {"id": id_, "target": bmc.target, "index": index, "devices": devices})
 
 
 def _attribute_rule(constraint: AttributeRule) -> Element:

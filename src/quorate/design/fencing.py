@@ -1,18 +1,29 @@
-"""Fencing: one device for each node. It controls the node's BMC, and runs on the other nodes.
+"""Fencing: a device for each node's BMC, and one for each of its outlets. They run on the other nodes.
 
-The agent is `fence_ipmilan`, except that a node counts as fenced as soon as it is off
+For IPMI the agent is `fence_ipmilan`, except that a node counts as fenced as soon as it is off
 (`quorate/node/agents/fence_quorate.sh`). So the long time-outs that slow BMCs need don't delay a failover.
 
 `fence_ipmilan` passes a BMC's password to ipmitool as an argument, which every process on the host can read. So the
 agent gets no password. It runs our `ipmitool`, which reads the password from a file
 (`quorate/node/agents/ipmitool.sh`).
+
+All other agents run through `quorate/node/agents/fence_any.py`, which does the same for them.
 """
 
+from collections.abc import Iterator, Mapping
+from typing import Any
+
 from quorate import node
-from quorate.cluster.model import Cluster, Node
+from quorate.cluster.model import Bmc, Cluster, FenceDevice, Node
+from quorate.design.model import FenceDesign
+from quorate.node.agents import fence_parameters
+from quorate.services.blocks.node_programs import launcher
+from quorate.services.blocks.own_settings import plain
 from quorate.services.parts import File, Location, Operation, Part, Primitive, Secret
 
-AGENT = "fence_quorate"
+AGENT, ANY_AGENT = "fence_quorate", "fence_quorate_any"
+OPTION_SECRET, CA_SECRET = "fence-", "ca-"
+"""The beginnings of the names of secrets: for `{secret: NAME}` in options, and for `ca: NAME`."""
 CALL = 3
 """Seconds that a slow BMC takes for one call of ipmitool. Most take less than one."""
 IPMITOOL = "/usr/lib/quorate/ipmitool"
@@ -25,44 +36,109 @@ def secret(node: str) -> str:
 
 
 def fencing(cluster: Cluster) -> Part:
-    """A fence device for each node, and on every host the passwords of the other nodes' BMCs."""
+    """The fence devices, and on every host the passwords of the other nodes' devices."""
+    found = list(devices(cluster))
+    programs = [file for agent in dict.fromkeys(each.resource.agent for each in found) for file in _programs(agent)]
     return Part(
-        packages=dict.fromkeys(cluster.nodes, ("fence-agents-ipmilan", "ipmitool")),
-        files={name: _files(name, cluster) for name in cluster.nodes},
-        resources=tuple(_device(target) for target in cluster.nodes.values()),
+        packages=dict.fromkeys(cluster.nodes, tuple(dict.fromkeys(name for each in found for name in each.packages))),
+        files={
+            name: (*programs, *(file for each in found if each.target != name for file in each.files))
+            for name in cluster.nodes
+        },
+        resources=tuple(each.resource for each in found),
         constraints=tuple(
             # A node that hangs can't fence itself, and a healthy one has no need to.
-            Location(f"{device_id(name)}-not-on-{name}", device_id(name), name, "-INFINITY")
-            for name in cluster.nodes
+            Location(f"{each.resource.id}-not-on-{each.target}", each.resource.id, each.target, "-INFINITY")
+            for each in found
         ),
     )
 
 
-def device_id(target: str) -> str:
-    """The id of a node's fence device."""
-    return f"fence-{target}"
+def devices(cluster: Cluster) -> Iterator[FenceDesign]:
+    """For each node: the device of its BMC, then those of its outlets."""
+    for name, target in cluster.nodes.items():
+        bmc = target.bmc
+        yield _ipmi(target) if bmc.ipmi else _redfish(target) if bmc.redfish else _any(name, "", bmc)
+        yield from (_any(name, outlet, device) for outlet, device in bmc.outlets.items())
 
 
-def _device(target: Node) -> Primitive:
-    """The fence device of a node. Its time-outs follow from those of the BMC.
+def device_id(target: str, outlet: str = "") -> str:
+    """The id of a node's fence device. No node has a dot in its name."""
+    return f"fence-{target}.{outlet}" if outlet else f"fence-{target}"
 
-    `power_timeout` is two limits at once (fencing.py): the seconds for each call of ipmitool, and the number of checks
-    for "off", a second apart. `power_wait` passes before the first check.
+
+def _ipmi(target: Node) -> FenceDesign:
+    """`power_timeout` is two limits at once (fencing.py): the seconds for each call of ipmitool, and the number of
+    checks for "off", a second apart. `power_wait` passes before the first check.
     """
-    timeout, wait = (int(time.total_seconds()) for time in (target.bmc.timeout, target.bmc.wait))
-    switching = CALL + wait + timeout * (1 + CALL)
+    bmc, ipmitool = target.bmc, IPMITOOL
+    # The scripts name their files after `ip`, and several BMCs may have ports of one address.
+    ip = f"{bmc.ipmi}:{bmc.port}" if bmc.port else str(bmc.ipmi)
+    files = [File(f"{PASSWORDS}/{ip}", (Secret(secret(target.name)), "\n"), mode=0o600)]
+    if bmc.port or bmc.privilege:
+        # For ipmitool the last of each option counts. `ipmitool.sh` ignores a -H that is joined to its value.
+        ipmitool = f"{PASSWORDS}/{device_id(target.name)}_ipmitool"
+        last = f"-H{bmc.ipmi} -p {bmc.port or 623} -L {bmc.privilege or 'administrator'}"
+        files.append(File(ipmitool, (f'#!/bin/sh\nexec {IPMITOOL} "$@" {last}\n',), mode=0o755))
+    optional = {"cipher": bmc.cipher, "ipport": bmc.port, "privlvl": bmc.privilege}
+    parameters = {
+        "ip": ip,
+        "username": bmc.user,
+        "lanplus": "1",
+        **{name: str(value) for name, value in optional.items() if value},
+        # With `cycle` the agent may report success before the node is off (its documentation).
+        "method": "onoff",
+        "ipmitool_path": ipmitool,
+    }
+    switching = CALL + bmc.wait.seconds + bmc.timeout.seconds * (1 + CALL)
+    resource = _resource(device_id(target.name), AGENT, target.name, bmc, parameters, switching)
+    return FenceDesign(target.name, "", resource, ("fence-agents-ipmilan", "ipmitool"), tuple(files))
+
+
+def _redfish(target: Node) -> FenceDesign:
+    bmc = target.bmc
+    options: dict[str, Any] = {"ip": bmc.redfish, "ipport": bmc.port or 443, "ssl_insecure": not bmc.verify}
+    options |= {"username": bmc.user, "password": Secret(secret(target.name)), **bmc.options}
+    as_agent = {"agent": "fence_redfish", "package": "fence-agents-redfish", "options": options}
+    return _any(target.name, "", bmc.model_copy(update=as_agent), bmc.ca)
+
+
+def _any(target: str, outlet: str, device: FenceDevice, ca: str | None = None) -> FenceDesign:
+    assert device.agent and device.package, "the cluster file has both"
+    id_ = device_id(target, outlet)
+    parameters = {fence_parameters.AGENT: device.agent, fence_parameters.DEVICE: id_}
+    hidden: list[str | Secret] = []
+    for name, value in device.options.items():
+        if isinstance(value, dict | Secret):
+            hidden += [f"{name}=", Secret(OPTION_SECRET + value["secret"]) if isinstance(value, dict) else value, "\n"]
+        elif value is not False:  # agents take a flag with any value as set, even `ssl_insecure=false`
+            parameters[name] = plain(value)
+    files = (
+        {fence_parameters.OPTIONS_FILE: File(f"{PASSWORDS}/{id_}_options", tuple(hidden), mode=0o600)} if hidden else {}
+    )
+    if ca:
+        files[fence_parameters.CA_FILE] = File(f"{PASSWORDS}/{id_}_ca", (Secret(CA_SECRET + ca), "\n"), mode=0o600)
+    parameters |= {name: file.path for name, file in files.items()}
+    # "Off" may have to wait for an earlier "on".
+    switching = CALL + 2 * fence_parameters.switching_limit(device.timeout.seconds, device.wait.seconds)
+    resource = _resource(id_, ANY_AGENT, target, device, parameters, switching)
+    return FenceDesign(target, outlet, resource, (device.package,), tuple(files.values()))
+
+
+def _resource(
+    id_: str, agent: str, target: str, device: FenceDevice, parameters: Mapping[str, str], switching: int
+) -> Primitive:
+    """Its time-outs follow from those of the device. `switching` is that for "off", in seconds."""
+    timeout, wait = device.timeout.seconds, device.wait.seconds
+    has_outlets = isinstance(device, Bmc) and device.outlets
     return Primitive(
-        device_id(target.name),
-        f"stonith:{AGENT}",
+        id_,
+        f"stonith:{agent}",
         parameters={
-            "pcmk_host_list": target.name,
-            "ip": str(target.bmc.ipmi),
-            "username": target.bmc.user,
-            "lanplus": "1",
-            **({"cipher": str(target.bmc.cipher)} if target.bmc.cipher else {}),
-            # With `cycle` the agent may report success before the node is off (its documentation).
-            "method": "onoff",
-            "ipmitool_path": IPMITOOL,
+            "pcmk_host_list": target,
+            **parameters,
+            # The number of attempts. A second one with a dead BMC would only delay the next level.
+            **({"pcmk_reboot_retries": "1", "pcmk_off_retries": "1"} if has_outlets else {}),
             "power_wait": str(wait),
             # Under Pacemaker the agent ignores `power_timeout` by default (fencing.py, `--disable-timeout`). It would
             # then check forever whether a node with a dead power supply is on.
@@ -83,11 +159,8 @@ def _device(target: Node) -> Primitive:
     )
 
 
-def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
-    passwords = tuple(
-        File(f"{PASSWORDS}/{other.bmc.ipmi}", (Secret(secret(other.name)), "\n"), mode=0o600)
-        for other in cluster.nodes.values()
-        if other.name != host
-    )
+def _programs(agent: str) -> list[File]:
+    if agent == f"stonith:{ANY_AGENT}":
+        return [launcher(f"/usr/sbin/{ANY_AGENT}", "agents/fence_any")]
     programs = {IPMITOOL: "ipmitool.sh", f"/usr/sbin/{AGENT}": "fence_quorate.sh"}
-    return (*(File(path, (node.source(f"agents/{name}"),), mode=0o755) for path, name in programs.items()), *passwords)
+    return [File(path, (node.source(f"agents/{name}"),), mode=0o755) for path, name in programs.items()]

@@ -40,6 +40,19 @@ class HostDesign:
 
 
 @dataclass(frozen=True)
+class FenceDesign:
+    """A fence device of a node, and what the other nodes need for it."""
+
+    target: str
+    outlet: str
+    """Empty for the BMC."""
+    resource: Primitive
+    packages: tuple[str, ...]
+    files: tuple[File, ...]
+    """The first has its passwords."""
+
+
+@dataclass(frozen=True)
 class Design:
     """What a cluster needs, on its hosts and in Pacemaker's configuration."""
 
@@ -62,6 +75,7 @@ class Design:
     compute_hosts: Mapping[str, HostDesign] = field(default_factory=dict)
     """The compute nodes."""
     region: str = REGION
+    fence_devices: tuple[FenceDesign, ...] = ()
 
     @property
     def all_hosts(self) -> dict[str, HostDesign]:

@@ -1,6 +1,6 @@
 """Cluster nodes on this machine: containers or User Mode Linux kernels, each with links, a power switch and a BMC.
 
-Other packages reach a lab node as they reach a real one: by SSH, and for fencing by IPMI.
+Other packages reach a lab node as they reach a real one: by SSH, and for fencing by IPMI or Redfish.
 
 lab                 the whole lab: start, status, failures, removal
 spec                the description of a lab and of its failures, as plain data
@@ -16,7 +16,8 @@ machine             one machine: power, console, condition
 system              what runs while a machine has power: a kernel or a container
 container           a container of systemd-nspawn that can lose its power or freeze
 ceph                a small Ceph cluster beside the machines
-bmc                 the BMC of one machine, as a process: an IPMI power switch and its log
+bmc                 the BMC and the outlets of one machine, as a process: power switches and their log
+redfish             a Redfish service for one of these switches
 network             the network namespace with its bridges, links and dropped frames
 duplicate_address   another host that uses an address of the cluster
 processors          keeps each machine on one processor at a time

@@ -1,8 +1,8 @@
-"""The BMC and the firmware of one machine: an IPMI 2.0 power switch with an address of its own.
+"""The BMC, the outlets and the firmware of one machine. Each power switch has an address of its own.
 
     python -m quorate.lab.bmc LABFOLDER MACHINE
 
-So the cluster fences with the same agent as on a real site (`fence_ipmilan`), with network and password. The BMC
+So the cluster fences with the same agent as on a real site (IPMI or Redfish), with network and password. The BMC
 answers while its machine is off. It writes every request that changes power to `bmc.log`, one JSON object a line. In a
 lab, a drill reports a node as fenced through its BMC only if this log shows it.
 
@@ -23,6 +23,8 @@ from typing import Any
 from pyghmi.ipmi.bmc import Bmc
 
 from quorate.lab.lab import Lab
+from quorate.lab.redfish import Redfish
+from quorate.lab.spec import BmcSpec
 
 _ACTIONS = {0: "off", 1: "on", 2: "cycle", 3: "reset"}  # IPMI 2.0, 28.3 Chassis Control
 
@@ -46,7 +48,7 @@ class Behaviour(enum.StrEnum):
 class Passwords:
     """The BMC's user and password. pyghmi looks them up for each session."""
 
-    def __init__(self, bmc: "MachineBmc", user: str, password: str) -> None:
+    def __init__(self, bmc: "Power", user: str, password: str) -> None:
         self._bmc, self._passwords = bmc, {user: password}
 
     def get(self, user: str) -> str | None:
@@ -54,13 +56,10 @@ class Passwords:
         return None if self._bmc.behaviour is Behaviour.WRONG_PASSWORD else self._passwords.get(user)
 
 
-class MachineBmc(Bmc):  # type: ignore[misc]  # pyghmi has no types
-    """Chassis control and status of one machine."""
+class Power:
+    """A BMC's control of its machine, for either protocol."""
 
     def __init__(self, lab: Lab, name: str) -> None:
-        spec = lab.spec.machine(name).bmc
-        password = spec.password_file.read_text().strip()
-        super().__init__(Passwords(self, spec.user, password), address=str(spec.address))
         self._lab, self._machine = lab, lab.machine(name)
         self._behaviour = lab.bmc_behaviour_file(name)
         self._reported = "on"
@@ -68,18 +67,15 @@ class MachineBmc(Bmc):  # type: ignore[misc]  # pyghmi has no types
         self._old_state, self._old_until = "", 0.0
         self._log = lab.bmc_log_file(name)
 
-    def handle_raw_request(self, request: dict[str, Any], session: Any) -> None:
-        """Answers after a delay."""
-        time.sleep(self._lab.spec.bmc_seconds)
-        super().handle_raw_request(request, session)
-
-    def control_chassis(self, request: dict[str, Any], session: Any) -> None:
-        """Logs the request and its client, and carries it out."""
-        action = _ACTIONS.get(request["data"][0], "other")
+    def record(self, action: str, client: str) -> None:
+        """Logs a request and its client."""
         with self._log.open("a") as log:
-            client = session.sockaddr[0].removeprefix("::ffff:")
             log.write(json.dumps({"time": time.time(), "client": client, "action": action}) + "\n")
-        super().control_chassis(request, session)
+
+    def switch(self, action: str, client: str) -> None:
+        """Logs a request for `on` or `off`, and carries it out."""
+        self.record(action, client)
+        {"on": self.power_on, "off": self.power_off}[action]()
 
     @property
     def behaviour(self) -> Behaviour:
@@ -118,8 +114,16 @@ class MachineBmc(Bmc):  # type: ignore[misc]  # pyghmi has no types
             self._reported = "on"
         elif not self._machine.is_on():
             self._keep_reporting("off", OLD_STATE)
-            self._machine.switch_on()
-            threading.Timer(self._lab.spec.firmware_seconds, self._lab.start_if_on, [self._machine.name]).start()
+            self._boot()
+
+    def _boot(self) -> None:
+        self._machine.switch_on()
+        threading.Timer(self._lab.spec.firmware_seconds, self._lab.start_if_on, [self._machine.name]).start()
+
+    def supply(self, action: str, client: str) -> None:
+        """The last outlet goes `off`, or the first comes `on`. Faults of the BMC don't affect that."""
+        self.record(action, client)
+        {"on": self._boot, "off": self._machine.power_off}[action]()
 
     def power_reset(self) -> None:
         """Switches the machine off and on."""
@@ -128,6 +132,61 @@ class MachineBmc(Bmc):  # type: ignore[misc]  # pyghmi has no types
         self.power_on()
 
     power_cycle = power_reset
+
+
+class MachineBmc(Power, Bmc):  # type: ignore[misc]  # pyghmi has no types
+    """Chassis control and status of one machine, by IPMI 2.0."""
+
+    def __init__(self, lab: Lab, name: str) -> None:
+        spec = lab.spec.machine(name).bmc
+        Power.__init__(self, lab, name)
+        Bmc.__init__(self, Passwords(self, spec.user, _password(spec)), spec.port or 623, address=str(spec.address))
+
+    def handle_raw_request(self, request: dict[str, Any], session: Any) -> None:
+        """Answers after a delay."""
+        time.sleep(self._lab.spec.bmc_seconds)
+        super().handle_raw_request(request, session)
+
+    def control_chassis(self, request: dict[str, Any], session: Any) -> None:
+        """Logs the request, and carries it out."""
+        self.record(_ACTIONS.get(request["data"][0], "other"), session.sockaddr[0].removeprefix("::ffff:"))
+        super().control_chassis(request, session)
+
+
+class Outlet:
+    """The outlet of one power supply. The machine runs while any is on, and starts when its power returns."""
+
+    def __init__(self, power: Power, file: Path, all_files: list[Path]) -> None:
+        self._power, self._file, self._others = power, file, {*all_files} - {file}
+
+    def get_power_state(self) -> str:
+        """Its own state, whatever that of the machine is."""
+        return "off" if self._file.exists() else "on"
+
+    def switch(self, action: str, client: str) -> None:
+        """Carries out a request for `on` or `off`."""
+        if action != self.get_power_state():
+            if all(map(Path.exists, self._others)):
+                self._power.supply(action, client)
+            (self._file.touch if action == "off" else self._file.unlink)()
+
+
+def _password(spec: BmcSpec) -> str:
+    return spec.password_file.read_text().strip()
+
+
+def serve(lab: Lab, name: str) -> None:
+    """Answers at the addresses of a machine's BMC and outlets. Never returns."""
+    spec, files = lab.spec.machine(name), lab.outlet_files(name)
+    power = Power(lab, name) if spec.bmc.certificate else MachineBmc(lab, name)
+    for outlet, file in zip(spec.outlets, files, strict=True):
+        server = Redfish(outlet, Outlet(power, file, files), {outlet.user: _password(outlet)}.get, lambda: 0)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+    if isinstance(power, MachineBmc):
+        power.listen()
+    else:
+        passwords = Passwords(power, spec.bmc.user, _password(spec.bmc))
+        Redfish(spec.bmc, power, passwords.get, lambda: lab.spec.bmc_seconds).serve_forever()
 
 
 def restart(lab: Lab, name: str) -> None:
@@ -143,4 +202,4 @@ def restart(lab: Lab, name: str) -> None:
 if __name__ == "__main__":
     own_lab, machine = Lab(Path(sys.argv[1])), sys.argv[2]
     threading.Thread(target=restart, args=[own_lab, machine], daemon=True).start()
-    MachineBmc(own_lab, machine).listen()
+    serve(own_lab, machine)

@@ -291,6 +291,10 @@ class Lab:
         """The file from which a BMC reads how to misbehave."""
         return self.folder / name / "bmc.manner"
 
+    def outlet_files(self, name: str) -> list[Path]:
+        """For each outlet of a machine: a file that exists while it is off."""
+        return [self.folder / name / f"outlet-{each.address}.off" for each in self.spec.machine(name).outlets]
+
     def bmc_log_file(self, name: str) -> Path:
         """The file in which a BMC records power requests."""
         return self.folder / name / "bmc.log"
@@ -307,6 +311,8 @@ class Lab:
         for machine in self.machines():
             machine.thaw()
             self.repair_bmc(machine.name)
+            for file in self.outlet_files(machine.name):
+                file.unlink(missing_ok=True)
         self.drop(())
         self.stop_duplicate_address()
 
@@ -331,6 +337,8 @@ class Lab:
                 self.connect(name, network, working)
             for name in _without(these.silent, others.silent):
                 self.namespace.set_bmc_reachable(spec, name, working)
+            for name in _without(these.silent_outlets, others.silent_outlets):
+                self.namespace.set_outlets_reachable(spec, name, working)
             for network in _without(these.cut_off, others.cut_off):
                 self.namespace.set_clients_connected(spec, network, working)
         for name in _without(damage.powerless, before.powerless):

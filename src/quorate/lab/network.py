@@ -19,7 +19,7 @@ from typing import Any
 from quorate.errors import LabError
 from quorate.lab.command import run
 from quorate.lab.seed import links_of
-from quorate.lab.spec import LAB_NETWORK, DropSpec, LabSpec, NetworkSpec, Nodes
+from quorate.lab.spec import LAB_NETWORK, BmcSpec, DropSpec, LabSpec, NetworkSpec, Nodes
 
 _CLONE_NEWNET = 0x40000000  # setns(2)
 
@@ -65,6 +65,7 @@ class Namespace:
             self._extend(bridges(spec)[each.name], each)
         for machine in spec.machines:
             self.set_bmc_reachable(spec, machine.name, True)
+            self.set_outlets_reachable(spec, machine.name, True)
             for number, link in enumerate(links_of(spec, machine.name)):
                 if (name := tap(spec, machine.name, number)) not in present:
                     self.add_port(name, bridges(spec)[link.network], is_pair=spec.nodes is Nodes.CONTAINERS)
@@ -98,7 +99,15 @@ class Namespace:
 
     def set_bmc_reachable(self, spec: LabSpec, machine: str, reachable: bool) -> None:
         """Connects or disconnects a machine's BMC. Its address is on the bridge, so it doesn't need the machine."""
-        address = f"{spec.machine(machine).bmc.address}/{spec.bmc_network.client.network.prefixlen}"
+        self._set_reachable(spec, spec.machine(machine).bmc, reachable)
+
+    def set_outlets_reachable(self, spec: LabSpec, machine: str, reachable: bool) -> None:
+        """The same for its outlets."""
+        for outlet in spec.machine(machine).outlets:
+            self._set_reachable(spec, outlet, reachable)
+
+    def _set_reachable(self, spec: LabSpec, switch: BmcSpec, reachable: bool) -> None:
+        address = f"{switch.address}/{spec.bmc_network.client.network.prefixlen}"
         self._set_address(bridges(spec)[spec.bmc_network.name], address, reachable)
 
     def set_clients_connected(self, spec: LabSpec, network: str, connected: bool) -> None:

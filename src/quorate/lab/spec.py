@@ -37,11 +37,15 @@ class LinkSpec(_Spec):
 
 
 class BmcSpec(_Spec):
-    """A power switch with IPMI 2.0. Its password is in a file."""
+    """A power switch with IPMI 2.0 or Redfish. Its password is in a file."""
 
     address: IPv4Address
     user: str
     password_file: Path
+    port: int | None = None
+    """None: that of its protocol."""
+    certificate: Path | None = None
+    """A file with a certificate and its key, for Redfish. None: IPMI."""
 
 
 class SoftwareSpec(_Spec):
@@ -59,6 +63,8 @@ class MachineSpec(_Spec):
     name: str
     links: tuple[LinkSpec, ...]
     bmc: BmcSpec
+    outlets: tuple[BmcSpec, ...] = ()
+    """One for each power supply, with Redfish."""
     software: SoftwareSpec | None = None
     memory: str | None = None
     has_switch: bool = False
@@ -183,6 +189,8 @@ class DamageSpec(_Spec):
     """Machines without power. They are off whatever their switch says."""
     silent: tuple[str, ...] = ()
     """Machines whose BMC is unreachable."""
+    silent_outlets: tuple[str, ...] = ()
+    """Machines whose outlets are unreachable."""
     cut: tuple[tuple[str, str], ...] = ()
     """Links without a switch, as (machine, network)."""
     cut_off: tuple[str, ...] = ()

@@ -201,11 +201,13 @@ def _arbitrator(design: Design, state: State) -> Iterator[str]:
 
 
 def _fencing(design: Design, state: State) -> Iterator[str]:
-    """Nodes without a working fence device. The BMC of a node without power may have none either."""
+    """Nodes with a fence device that doesn't work. The BMC of a node without power may have none either."""
     for node in design.hosts:
         found = state.nodes[node]
-        if " on " not in state.fencing.get(node, "") and (found.reachable or found.online or found.unclean):
-            yield f"{node} can't be fenced: {state.fencing.get(node, 'no device')}."
+        if not state.has_all_fence_devices(node) and (found.reachable or found.online or found.unclean):
+            devices = state.fencing.get(node, "no device")
+            what = "lacks a fencing level" if " on " in devices else "can't be fenced"
+            yield f"{node} {what}: {devices}."
 
 
 async def wait_until_ready(

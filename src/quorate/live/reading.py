@@ -288,8 +288,9 @@ def _fencing(design: Design, resources: tuple[ResourceState, ...]) -> dict[str, 
             and resource.agent.startswith("stonith:")
             and target in resource.parameters.get("pcmk_host_list", "").replace(",", " ").split()
         ]
-        started = [f"{device} on {node}" for device in devices if (node := _started_on(device, resources))]
-        found[target] = ", ".join(started) or (f"{devices[0]} is not started" if devices else "no device")
+        nodes = {device: _started_on(device, resources) for device in devices}
+        states = (f"{device} on {node}" if node else f"{device} is not started" for device, node in nodes.items())
+        found[target] = ", ".join(states) or "no device"
     return found
 
 

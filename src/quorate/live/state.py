@@ -102,7 +102,7 @@ class State:
     numbers.
     """
     fencing: Mapping[str, str]
-    """By node: its active fence device and where that runs, or why there is none."""
+    """By node: each of its fence devices, and where that runs."""
     failed_actions: tuple[str, ...]
     active: Mapping[str, str | None]
     """By service: the active node."""
@@ -148,6 +148,10 @@ class State:
         """Whether a Galera cluster has more members than healthy servers. None if no server can tell."""
         counts = [each.members for each in self.servers.values() if each.healthy and each.members]
         return max(counts) > len(counts) if counts else None
+
+    def has_all_fence_devices(self, node: str) -> bool:
+        """Whether all fence devices of a node run."""
+        return all(" on " in device for device in self.fencing.get(node, "").split(", "))
 
     def started(self, id_: str) -> tuple[str, ...]:
         """The nodes on which a resource, or an instance of it, is started or promoted."""

@@ -109,7 +109,7 @@ def findings(file: Loaded, source: str, unverified: str = "", failing: str = "")
         failing: likewise, why there is no recent backup.
     """
     cluster = file.cluster
-    bmcs = (file.origins["nodes", name, "bmc", "ipmi"] for name in cluster.nodes)
+    bmcs = (file.origins.get(("nodes", name, "bmc", "ipmi"), "") for name in cluster.nodes)
     is_site = bool(cluster.facility.parts) and not any(origin.startswith(DEFAULT) for origin in bmcs)
     return [
         Finding(rule.code, rule.severity, rule.subject, spot, what, rule.why, rule.fix)

@@ -77,7 +77,7 @@ class Site:
         default_bmcs = tuple(
             name
             for name in loaded.cluster.nodes
-            if loaded.origins["nodes", name, "bmc", "ipmi"].startswith(loading.DEFAULT)
+            if loaded.origins.get(("nodes", name, "bmc", "ipmi"), "").startswith(loading.DEFAULT)
         )
         return cls(path, loaded.cluster, design, loaded.warnings, default_bmcs)
 

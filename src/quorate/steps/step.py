@@ -26,6 +26,7 @@ class Phase(enum.Enum):
     NETWORKS = "Networks"
     USERS = "Users"
     PACKAGES = "Packages"
+    FENCING = "Fence devices"
     STORES = "External stores"
     FILES = "Files"
     UNITS = "Units"

@@ -150,4 +150,5 @@ def test_the_reference_has_every_key_in_its_section_and_no_other() -> None:
             documented[title.strip()] = keys
     models = {".".join(path) or "Top-level keys": set(model.keys()) for path, model in SHAPE.items()}
     assert models.pop("compute-nodes.NODE.bmc") == models["nodes.NODE.bmc"], "its section refers to that one"
+    assert models.pop("compute-nodes.NODE.bmc.outlets.OUTLET") == models["nodes.NODE.bmc.outlets.OUTLET"]
     assert documented == models

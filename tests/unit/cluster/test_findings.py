@@ -313,7 +313,7 @@ def test_a_default_in_a_conflict_is_marked_as_one() -> None:
 
 
 def test_a_line_that_may_hold_a_secret_is_not_quoted() -> None:
-    text = message(NODES + "    bmc: {ipmi: nowhere, password: hunter2}")
+    text = message(NODES + "    bmc: {ipmi: no where, password: hunter2}")
     assert "[secret-in-file]" in text and "[bad-address]" in text
     assert "hunter2" not in text
 

@@ -144,7 +144,7 @@ def test_a_service_under_pacemaker_is_left_alone() -> None:
 
 def test_the_cluster_s_configuration_is_compared_by_what_is_ours() -> None:
     changed = {name: _with_cib(state, EMPTY_CIB) for name, state in settled().items()}
-    [line] = due(changed)
+    _, line = due(changed)
     assert line.startswith("cluster: change the cluster's configuration (add ")
     assert "database-mariadb" in line
 
@@ -170,6 +170,7 @@ def test_a_volume_is_retried_after_it_was_configured() -> None:
     view = spoilt("ctl2", pending=frozenset({marks.new_disk("database")}))
     found = due({name: _with_cib(state, EMPTY_CIB) for name, state in view.items()})
     assert [line.partition(" (")[0] for line in found] == [
+        "cluster: log in to the fence devices",
         "cluster: change the cluster's configuration",
         "cluster: retry database-volume on ctl2",
     ]

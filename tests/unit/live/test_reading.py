@@ -186,6 +186,7 @@ def test_a_host_without_python_or_pacemaker(design: Design) -> None:
     ("change", "complaint"),
     [
         ({"fencing": {"ctl1": "fence-ctl1 is not started"}}, "ctl1 can't be fenced: fence-ctl1 is not started."),
+        ({"fencing": {"ctl1": "fence-ctl1 on ctl2, fence-ctl1.a is not started"}}, "ctl1 lacks a fencing level: "),
         ({"quorate": False}, "The cluster has no quorum."),
         ({"dc": None}, "The cluster has no coordinator (DC)."),
         ({"links": {"ctl1": {"ctl2": (True, True)}, "ctl2": {"ctl1": (True, False)}}}, "link 1 between ctl1 and ctl2"),

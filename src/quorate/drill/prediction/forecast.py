@@ -130,7 +130,8 @@ def predict(
         today: decides which waivers are valid.
     """
     hardware, found = machine_graph(design, cluster), study(cluster, design, today=today)
-    down, hardware_down = found.tree.failing(parts), hardware.tree.failing(parts)
+    down, damage = found.tree.failing(parts), hardware.damage(parts)
+    by_outlets = hardware.outlets.keys() - damage.silent_outlets
     lost = tuple(node for node, member in found.tree.members.items() if member in down)
     quorate = QUORUM not in down
     fates: dict[str, Fate] = {}
@@ -144,9 +145,9 @@ def predict(
         why[service] = f"{each.verdict}: {each.what}"
     return Forecast(
         parts=parts,
-        damage=hardware.damage(parts),
+        damage=damage,
         lost=lost,
-        fenced=tuple(node for node in lost if quorate and hardware.bmcs[node] not in hardware_down),
+        fenced=tuple(node for node in lost if quorate and (node not in damage.silent or node in by_outlets)),
         quorate=quorate,
         fates=fates,
         why=why,

@@ -17,6 +17,8 @@ drain.sh          lets a server's requests end before planned work stops it, or 
 drain_address     lets the requests at the API address end before planned work moves it
 fence_peer        DRBD's fence-peer handler: decides whether a node may write without its peer
 fence_quorate.sh  the fence agent: fence_ipmilan, without waiting for a node to switch on
+fence_any         the same for any other agent, with secrets from a file
+fence_parameters  its parameters
 ipmitool.sh       runs ipmitool with a password from a file
 ocf               the common part of the agents in Python: metadata, parameters, exit codes, systemd units
 """

@@ -26,12 +26,15 @@ class Damage:
     """Dead links, as node and network."""
     cut_off: tuple[str, ...] = ()
     """Networks that have lost their gateway, so outside clients can't reach them."""
+    silent_outlets: tuple[str, ...] = ()
+    """Nodes with an outlet that doesn't answer."""
 
     def sentences(self) -> list[str]:
         """The damage in words."""
         return [
             *(f"{node} has no power" for node in self.powerless),
             *(f"the BMC of {node} doesn't answer" for node in self.silent),
+            *(f"an outlet of {node} doesn't answer" for node in self.silent_outlets),
             *(f"{node} has no link to {network}" for node, network in self.cut),
             *(f"clients can't reach {network}" for network in self.cut_off),
         ]
@@ -47,6 +50,7 @@ class MachineGraph:
     bmcs: Mapping[str, str]
     links: Mapping[tuple[str, str], str]
     gateways: Mapping[str, str]
+    outlets: Mapping[str, str]
 
     def damage(self, parts: Iterable[str]) -> Damage:
         """The damage that the failure of these parts causes."""
@@ -54,6 +58,7 @@ class MachineGraph:
         return Damage(
             powerless=tuple(node for node, gate in self.alive.items() if gate in down),
             silent=tuple(node for node, gate in self.bmcs.items() if gate in down),
+            silent_outlets=tuple(node for node, gate in self.outlets.items() if gate in down),
             cut=tuple(link for link, gate in self.links.items() if gate in down),
             cut_off=tuple(network for network, gate in self.gateways.items() if gate in down),
         )
@@ -73,6 +78,7 @@ def machine_graph(design: Design, cluster: Cluster) -> MachineGraph:
     builder = Builder(cluster, design=design)
     alive = {name: builder.alive(name) for name in cluster.all_hosts}
     bmcs = {name: builder.bmc(name) for name in cluster.nodes}
+    outlets = {name: builder.outlets(name) for name, node in cluster.nodes.items() if node.bmc.outlets}
     links = {
         (name, network): builder.link(name, network)
         for name, node in cluster.all_hosts.items()
@@ -84,4 +90,4 @@ def machine_graph(design: Design, cluster: Cluster) -> MachineGraph:
         if network.gateway
     }
     tree = Tree(builder.gates, builder.words, builder.codes, builder.parts, {}, {}, {}, {}, ())
-    return MachineGraph(tree, alive, bmcs, links, gateways)
+    return MachineGraph(tree, alive, bmcs, links, gateways, outlets)

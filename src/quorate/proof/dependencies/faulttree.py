@@ -14,6 +14,7 @@ Rules of the model:
 - **A successful failover isn't a failure here.** The graph has the outages that last until a repair, or until an
   operator acts. `downtime` adds the failovers.
 - **A failover needs fencing.** A node is stuck if it is lost, and its BMC, the BMC's power or the BMC's switch is too.
+  With outlets, one of them must be unreachable as well.
   The services that may have been active there are then down. Failed cooling stops a node but not its BMC. A fire
   destroys both, and only an operator can confirm that. An otherwise sound site has a waiver for it.
 - **An unmonitored link is a single point of failure** for the services on its network, while the node stays a member
@@ -122,7 +123,8 @@ class Builder(Hardware):
         member = self.member(name)
         if not any(_fences(resource, name) for resource in self.design.resources if isinstance(resource, Primitive)):
             return self.gate(gate, words, [member], code="no-fencing")
-        return self.gate(gate, words, [member, self.bmc(name)], 2, code="fencing-together")
+        together = [member, *self.fencing_levels(name)]
+        return self.gate(gate, words, together, len(together), code="fencing-together")
 
     # Services
 
@@ -347,6 +349,14 @@ def _undeclared(cluster: Cluster) -> Iterator[str]:
         "the power supply of {}": [host.name for host in hosts if not host.power],
         "the racks of {}": [host.name for host in hosts if not host.rack],
         "the switches of the BMCs of {}": [node.name for node in nodes if not node.bmc.via],
+        "the switches of the outlets of {}": [
+            node.name for node in nodes if not all(each.via for each in node.bmc.outlets.values())
+        ],
+        "the resolver that the fencing of {} needs": [
+            node.name
+            for node in nodes
+            if any(each.address and isinstance(each.address, str) for each in (node.bmc, *node.bmc.outlets.values()))
+        ],
     }.items():
         if missing:
             yield description.format(", ".join(missing))

@@ -3,11 +3,12 @@
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from datetime import timedelta
+from ipaddress import IPv4Address
 
 from quorate.cluster.facility import FacilityPart, Kind, Need, figures
 from quorate.cluster.facility_defaults import NAMED_BY
 from quorate.cluster.findings import Path
-from quorate.cluster.model import Cluster, Host, Link, Use
+from quorate.cluster.model import Cluster, FenceDevice, Host, Link, Use
 from quorate.cluster.schema_facility import SECTIONS
 from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.cutsets import Gate
@@ -180,14 +181,35 @@ class Hardware:
             children.append(self.need(f"power of {name}'s BMC", power))
         if node.rack:
             children.append(self.intact(node.rack))
-        if node.bmc.via:
-            children.append(self.need(f"switch of {name}'s BMC", node.bmc.via))
-        else:
-            inside = [network for network in self.cluster.networks.values() if node.bmc.ipmi in network.cidr]
-            network = inside[0].name if inside else BMC_NETWORK
-            at: Path = ("networks", network) if inside else (*path, "ipmi")
-            children.append(self.leaf(network, Kind.NETWORK, at, known=False))
-        return self.gate(gate, f"{name} can't be fenced", children)
+        children.append(self._path_to(f"{name}'s BMC", node.bmc, (*path, node.bmc.kind)))
+        words = f"the BMC of {name} is unreachable" if node.bmc.outlets else f"{name} can't be fenced"
+        return self.gate(gate, words, children)
+
+    def outlets(self, name: str) -> str:
+        """The second fencing level of a node. It needs all outlets, and a PDU without power confirms nothing."""
+        if (gate := f"outlets {name}") in self.gates:
+            return gate
+        node = self.cluster.nodes[name]
+        children = [self.intact(node.rack)] if node.rack else []
+        for key, outlet in node.bmc.outlets.items():
+            children.append(self._path_to(f"{name}'s outlet {key}", outlet, ("nodes", name, "bmc", "outlets", key)))
+            if outlet.power:
+                children.append(self.need(f"power of {name}'s outlet {key}", outlet.power))
+            elif node.power:
+                children += map(self.up, node.power.names())
+        return self.gate(gate, f"an outlet of {name} is unreachable", children)
+
+    def fencing_levels(self, name: str) -> list[str]:
+        """The ways to fence a node. One is enough."""
+        return [self.bmc(name), *([self.outlets(name)] if self.cluster.nodes[name].bmc.outlets else [])]
+
+    def _path_to(self, name: str, device: FenceDevice, place: Path) -> str:
+        if device.via:
+            return self.need(f"switch of {name}", device.via)
+        for network in self.cluster.networks.values():
+            if isinstance(device.address, IPv4Address) and device.address in network.cidr:
+                return self.leaf(network.name, Kind.NETWORK, ("networks", network.name), known=False)
+        return self.leaf(BMC_NETWORK, Kind.NETWORK, place, known=False)
 
 
 def _place(part: FacilityPart, cluster: Cluster) -> Path:

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Collection, Iterator
 
+from quorate.node.agents import fence_parameters
 from quorate.proof.evidence import Pacemaker
 from quorate.proof.evidence.pacemaker import FOREVER, Primitive, is_true, seconds, value
 
@@ -29,8 +30,8 @@ def devices(pacemaker: Pacemaker) -> Iterator[Primitive]:
 
 
 def agent_name(device: Primitive) -> str:
-    """The agent without its class: `fence_ipmilan` for `stonith:fence_ipmilan`."""
-    return device.agent.removeprefix("stonith:")
+    """The agent without its class: `fence_ipmilan` for `stonith:fence_ipmilan`. For a wrapper, the one it runs."""
+    return value(device.parameters, fence_parameters.AGENT) or device.agent.removeprefix("stonith:")
 
 
 def targets(device: Primitive) -> frozenset[str] | None:

@@ -2,6 +2,7 @@
 
 cluster    Corosync, Pacemaker and the CIB
 agents     new resource agents for running resources, without a stop
+fence_devices  tests new and changed BMCs and outlets
 staging    services that enter the cluster's configuration after their first migration
 managed    units that Pacemaker runs, and whether they have read their files
 restarts   their restarts
