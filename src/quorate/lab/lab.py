@@ -129,6 +129,9 @@ class Lab:
         try:
             software = self._software(spec, progress)
             with progress.phase("Networks and disks") as say:
+                if self.exists() and self._read()["spec"].keys() != LabSpec.model_fields.keys():
+                    for each in spec.machines:  # those of an earlier release can't read the new description
+                        self._bmc(each.name).kill()
                 self._save(spec, software)
                 self.namespace.up(spec)
                 self.undo_faults()
