@@ -11,8 +11,9 @@ import typer
 from quorate.cluster.findings import ClusterFileError, quoted
 from quorate.cluster.loading import load
 from quorate.cluster.schema import MOST_NODES
+from quorate.cluster.values import is_dns_name
 from quorate.discovery import reading
-from quorate.discovery.proposal import NAME, Proposal
+from quorate.discovery.proposal import Proposal
 from quorate.errors import InputError, QuorateError
 
 CONTROLLERS = 3
@@ -44,7 +45,7 @@ def discover(
     if not CONTROLLERS <= controllers <= MOST_NODES:
         what = f"a cluster has {CONTROLLERS} to {MOST_NODES} controllers, not {controllers}"
         raise InputError(what, todo="Name them all: `quorate discover HOST HOST HOST`.")
-    if not NAME.fullmatch(name):
+    if "." in name or not is_dns_name(name):
         what = f"{quoted(name)} is not a valid name for a cluster"
         raise InputError(what, where="--name", todo="Use lower-case letters, digits and inner `-`.")
     if file and os.path.lexists(file):

@@ -11,7 +11,7 @@ from quorate.cluster.findings import quoted
 from quorate.cluster.schema_base import Written
 from quorate.cluster.schema_facility import Any
 from quorate.cluster.service_settings import Options
-from quorate.cluster.values import BmcTimeout, BmcUser, BmcWait, Cipher, address, kind, text, word, wrong
+from quorate.cluster.values import BmcTimeout, BmcUser, BmcWait, Cipher, address, is_dns_name, kind, text, word, wrong
 
 NAME = r"[a-z0-9][a-z0-9-]{0,39}"
 KINDS = ("ipmi", "redfish", "agent")
@@ -22,8 +22,7 @@ def _address_or_name(value: object) -> IPv4Address | str:
     written = text(value, "10.29.0.11").lower()
     if re.fullmatch(r"[0-9]+(\.[0-9]\w*)*|[0-9a-f]*(:[0-9a-f]*){2,}|([0-9a-f]{2}-){5}[0-9a-f]{2}", written):
         return address(value)
-    is_name = all(re.fullmatch(r"(?!-)[a-z0-9-]{1,63}(?<!-)", label) for label in written.split("."))
-    if not is_name or len(written) > 200 or written == "localhost":  # it becomes a part of file names
+    if not is_dns_name(written) or len(written) > 200:  # it becomes a part of file names
         todo = "For example `10.29.0.11` or `ctl1-bmc.example.org`. A port has its own key, `port`."
         raise wrong("bad-address", f"{quoted(value)} is not the IPv4 address or the DNS name of a BMC", todo)
     return written

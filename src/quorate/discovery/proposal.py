@@ -9,11 +9,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import count
 
-from quorate.cluster.checks import CERTIFICATES
+from quorate.cluster.checks import CERTIFICATES, LONGEST_FQDN
 from quorate.cluster.defaults import NETWORKS
 from quorate.cluster.document import scalar
 from quorate.cluster.loading import load
 from quorate.cluster.model import Use
+from quorate.cluster.values import is_dns_name
 from quorate.converge import obstacles
 from quorate.design import work_out
 from quorate.discovery import networks
@@ -22,7 +23,6 @@ from quorate.hosts import Endpoint
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.storage import devices, volumes
 
-NAME = re.compile(r"(?!-|\d+$|localhost$)[a-z0-9-]{1,63}(?<!-)")
 NIC = re.compile(r"\w[\w.-]{0,14}", re.ASCII)
 SERVICES = ("messaging", "identity", "image")
 FOR_SERVERS = ("placement", "compute", "network")
@@ -139,12 +139,16 @@ class Proposal:
 
 
 def _named(machines: Sequence[Machine], controllers: int) -> dict[str, Machine]:
-    """By short host name. A host gets a new one if that is invalid or not unique."""
-    own = [each.state.hostname.partition(".")[0].lower() for each in machines]
+    """By host name; with its domain if all have one. A host gets a new name if its own is invalid or not unique."""
+    own = [each.state.hostname.lower() for each in machines]
+    if not all(
+        "." in name and is_dns_name(name) and len(name) <= LONGEST_FQDN and own.count(name) == 1 for name in own
+    ):
+        own = [name.partition(".")[0] for name in own]
     named: dict[str, Machine] = {}
     for index, machine in enumerate(machines):
         name = own[index]
-        if not NAME.fullmatch(name) or name in CERTIFICATES or own.count(name) > 1:
+        if not is_dns_name(name) or name in CERTIFICATES or own.count(name) > 1:
             numbered = (f"{'ctl' if index < controllers else 'cmp'}{number}" for number in count(1))
             name = next(each for each in numbered if each not in own and each not in named)
         named[name] = replace(machine, state=replace(machine.state, host=name))
