@@ -45,6 +45,7 @@ PACKAGES = {
     "ovn-northd": "ovn-central",
     "ovs-vsctl": "openvswitch-switch",
     "rclone": "rclone",
+    "slapd": "slapd",
     "ss": "iproute2",
     "sshd": "openssh-server",
     "ssh-keygen": "openssh-client",

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from lxml import etree
+from tests.certificates import issue
 
 from quorate.credentials.secrets import new_ceph_key
 from quorate.design import cib, corosync
@@ -53,6 +54,9 @@ def test_each_program_accepts_its_configuration(example: Path, tmp_path: Path) -
     site.secrets.create(())
     for use in site.cluster.ceph_uses:
         site.secrets.replace(ceph.secret(use, site.cluster), new_ceph_key())
+    for name in (each for each in site.secret_names() if each.startswith("ca-")):
+        site.secrets.replace(name, issue(tmp_path / "ca", "bmc").read_bytes())
+    (site.secrets.folder / "backup-ssh-hosts").write_text("backup ssh-ed25519 AAAA\n")
     site.make_secrets()
     (tmp_path / "cib.xml").write_bytes(etree.tostring(cib.initial(site.design, ["2.1.5"])))
     Path("/run/sshd").mkdir(mode=0o755, exist_ok=True)
