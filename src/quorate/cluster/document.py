@@ -42,7 +42,7 @@ MOST_SPACES = 20
 MOST_EVENTS = 20_000
 """About a third of a second of parsing. The same cluster needs 2,000."""
 MOST_COPIES = 50_000
-"""Values that ranges and groups may add. A thousand compute nodes with four links each need 30,000."""
+"""Values that ranges and groups may add."""
 
 _LINE_BREAK = re.compile("\r\n|[\n\r]")
 _UNPRINTABLE = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")

@@ -73,7 +73,7 @@ _KINDS = {
         todo="The cluster file names it in the options of a fence agent. Write it into this file, with mode 600.",
     ),
     re.compile(r"ca-[a-z0-9-]+"): _Kind(
-        # Not confidential, but whoever can replace it can get the passwords of the BMCs.
+        # Not confidential, but a forged certificate would expose the passwords of the BMCs.
         None,
         re.compile(rb"(\s*-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----)+"),
         "certificates in PEM format and nothing else, at most 8 KiB",

@@ -63,7 +63,7 @@ def devices(cluster: Cluster) -> Iterator[FenceDesign]:
 
 
 def device_id(target: str, outlet: str = "") -> str:
-    """The id of a node's fence device. No node has a dot in its name."""
+    """The id of the fence device for a node's BMC, or for one of its outlets."""
     return f"fence-{target}.{outlet}" if outlet else f"fence-{target}"
 
 
