@@ -19,7 +19,7 @@ def test_a_series_loses_nothing(tmp_path: Path, replication: str, nodes: str, co
     database = json.dumps({"replicated_by": replication, "backup": {"to": str(tmp_path / "backups")}})
     example = tmp_path / "example.yaml"
     example.write_text(f"cluster: overlaps\nnodes: [ctl1, ctl2, ctl3]\nservices:\n  database: {database}\n")
-    for site in lab(tmp_path / "overlaps.yaml", example, "--nodes", nodes):
+    for site in lab(tmp_path / "overlaps.yaml", example, "--nodes", nodes, "--boot-delay=5"):
         site.quorate("apply")
         series = (f"--count={count}", f"--seed={seed}", "--for=3h", "--keep-going")
         site.quorate("drill", "--random", "--during=any", *series, timeout=LIMIT)

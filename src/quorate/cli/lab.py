@@ -21,7 +21,7 @@ from quorate.credentials.secrets import new_ceph_key
 from quorate.errors import InputError
 from quorate.lab import Lab, Nodes
 from quorate.lab.machine import Condition
-from quorate.lab.spec import BMC_SECONDS
+from quorate.lab.spec import BMC_SECONDS, FIRMWARE_SECONDS
 from quorate.proof.dependencies.damage import Damage
 from quorate.services.blocks import ceph
 from quorate.site import DEFAULT_FILE, Site, read_file
@@ -71,10 +71,15 @@ def up(
     bmc_delay: Annotated[
         float, typer.Option(metavar="SECONDS", min=0, max=60, help="The time that a BMC takes for each answer.")
     ] = BMC_SECONDS,
+    boot_delay: Annotated[
+        float, typer.Option(metavar="SECONDS", min=5, max=120, help="The time from power on to the start of a node.")
+    ] = FIRMWARE_SECONDS,
     nodes: NodesOption = None,
 ) -> None:
     """Start the lab, or restore it to the state described by the cluster file."""
-    bring_up(Site.open(_twin_of(site) if site else file), bare=bare, bmc_delay=bmc_delay, nodes=nodes)
+    bring_up(
+        Site.open(_twin_of(site) if site else file), bare=bare, bmc_delay=bmc_delay, boot_delay=boot_delay, nodes=nodes
+    )
 
 
 def _twin_of(path: Path) -> Path:
@@ -96,7 +101,14 @@ def _twin_of(path: Path) -> Path:
     return beside
 
 
-def bring_up(site: Site, *, bare: bool = False, bmc_delay: float = BMC_SECONDS, nodes: Nodes | None = None) -> None:
+def bring_up(
+    site: Site,
+    *,
+    bare: bool = False,
+    bmc_delay: float = BMC_SECONDS,
+    boot_delay: float = FIRMWARE_SECONDS,
+    nodes: Nodes | None = None,
+) -> None:
     """Creates missing secrets and certificates and starts the lab. Raises LabError."""
     spec = spec_of(site, bare=bare, nodes=choose_nodes(site, nodes))
     site.secrets.create(())
@@ -107,7 +119,7 @@ def bring_up(site: Site, *, bare: bool = False, bmc_delay: float = BMC_SECONDS, 
     site.make_secrets()
     site.secrets.create(f"bmc-{name}" for name in site.cluster.compute_nodes)
     clouds.write(site)
-    site.lab.up(spec.model_copy(update={"bmc_seconds": bmc_delay}), progress())
+    site.lab.up(spec.model_copy(update={"bmc_seconds": bmc_delay, "firmware_seconds": boot_delay}), progress())
 
 
 @app.command()

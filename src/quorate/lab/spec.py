@@ -10,6 +10,7 @@ LAB_NETWORK = IPv4Network("198.18.0.0/24")
 """The management network of the lab, which no fault touches. Sites don't route this range (RFC 2544)."""
 TUNNELS, TUNNELS_NETWORK = "lab_tunnels", IPv4Network("198.18.1.0/24")
 """The network of the tunnels between machines with Open vSwitch."""
+FIRMWARE_SECONDS = 20.0
 BMC_SECONDS = 0.15
 """The usual time that a BMC takes for an answer. Each call of ipmitool needs five answers."""
 
@@ -118,7 +119,7 @@ class LabSpec(_Spec):
     offline: tuple[str, ...] = ()
     memory: str = "1G"
     data_bytes: int = 2 << 30
-    firmware_seconds: float = 20.0
+    firmware_seconds: float = FIRMWARE_SECONDS
     """Seconds from power on to the start of the kernel. The firmware of most servers takes minutes. With a much shorter
     time a fenced node would boot during the takeover, and take processor time from it, as on no real site."""
     bmc_seconds: float = BMC_SECONDS
