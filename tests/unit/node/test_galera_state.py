@@ -53,6 +53,7 @@ def test_a_slow_server_stays_healthy_and_a_hung_one_does_not(
     with running("--no-defaults", *options, provider, f"--pid-file={tmp_path}/pid") as server:
         (watch := galera_state.Watch(str(server.socket), str(tmp_path / "note"))).start()
         await_that(lambda: watch.state()["healthy"])
+        assert not galera_state.has_left(watch.found)
         process, stopped = int((tmp_path / "pid").read_text()), time.monotonic()
         os.kill(process, signal.SIGSTOP)
         try:
@@ -84,3 +85,10 @@ def test_a_server_that_has_started_without_galera_is_not_healthy() -> None:
     watch = galera_state.Watch("", "")
     watch.found = {"wsrep_cluster_status": "Disconnected", "wsrep_cluster_size": "0", "wsrep_ready": "OFF"}
     assert not watch.state()["healthy"]
+
+
+def test_an_incomplete_transfer_differs_from_a_long_one() -> None:
+    """The status of MariaDB 11.8 after "IST didn't contain all write sets", and during a transfer."""
+    failed = {"wsrep_connected": "ON", "wsrep_cluster_status": "non-Primary", "wsrep_local_state": "1"}
+    assert galera_state.has_left(failed)
+    assert not galera_state.has_left(failed | {"wsrep_evs_state": "OPERATIONAL"})

@@ -55,10 +55,10 @@ STRANDED_AFTER = 10
 """Seconds for which `is_stranded` must hold. In this time, killed members may still restore the majority."""
 LEAVING = "/run/quorate-galera-leaving"
 """The resource agent creates this file while it stops the server."""
-DONOR, SYNCED = "2", "4"
+JOINING, DONOR, SYNCED = "1", "2", "4"
 """Values of `wsrep_local_state`."""
 VARIABLES = (
-    *("wsrep_cluster_status", "wsrep_cluster_size", "wsrep_connected"),
+    *("wsrep_cluster_status", "wsrep_cluster_size", "wsrep_connected", "wsrep_evs_state"),
     *("wsrep_local_state", "wsrep_local_state_comment", "wsrep_local_state_uuid", "wsrep_ready"),
 )
 QUERY = f"SHOW GLOBAL STATUS WHERE Variable_name IN {VARIABLES}"
@@ -91,10 +91,10 @@ class Watch(threading.Thread):
         in_cluster, self.continues = time.monotonic(), noted(self.note).get("continues")
         while not connection.is_closed_within(INTERVAL):
             self.found = connection.pairs(QUERY)
-            if self.found["wsrep_connected"] == "ON":
+            if not has_left(self.found):
                 in_cluster = time.monotonic()
             elif time.monotonic() - in_cluster > LEFT_AFTER:
-                end(self.note)
+                end(self.note, how=signal.SIGKILL if self.found["wsrep_local_state"] == JOINING else signal.SIGTERM)
 
     def state(self) -> "dict[str, Any]":
         """The state for an answer."""
@@ -109,6 +109,16 @@ class Watch(threading.Thread):
             return state | noted(self.note)
         history = {"history": found.get("wsrep_local_state_uuid", ""), "continues": self.continues}
         return state | history | {"members": int(found["wsrep_cluster_size"])}
+
+
+def has_left(found: dict[str, str]) -> bool:
+    """Whether a server has no connection to its cluster.
+
+    A donor sends too few changes if the members changed during its own transfer. The receiver then closes its group
+    communication, but stays "connected" and "Joining" for ever. Only the missing `wsrep_evs_state` tells it from a
+    server in a long transfer.
+    """
+    return found["wsrep_connected"] != "ON" or "wsrep_evs_state" not in found
 
 
 def noted(path: str) -> "dict[str, Any]":
