@@ -39,6 +39,9 @@ def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
             if not re.fullmatch(NAME, name):
                 todo = "Use at most 40 lower-case letters, digits and `-`."
                 yield Problem("bad-name", at, f"{quoted(name)} can't be the name of an outlet", todo=todo, at_key=True)
+            elif (other := f"{path[1]}.{name}") in cluster.nodes:
+                what = f"this outlet and the BMC of {other} would have the same name in Pacemaker"
+                yield Problem("bad-name", at, what, todo="Rename the outlet.", at_key=True)
     yield from _devices_differ(cluster)
     for node in cluster.nodes.values():
         yield from _outlets_cut_all_power(node)

@@ -118,3 +118,8 @@ def test_only_the_twin_fits_the_lab(tmp_path):
     assert [bool(each.bmc.certificate) for each in machines] == [True, False, False]
     assert len({each.address for one in machines for each in (one.bmc, *one.outlets)}) == 5
     assert not twin(file.read_bytes(), "c").changes
+
+
+def test_an_outlet_cannot_have_the_name_of_another_fence_device():
+    with pytest.raises(InputError, match="same name in Pacemaker"):
+        load(text().replace(b"ctl2", b"ctl1.a"), "c")
