@@ -3,12 +3,16 @@
 They follow when the controllers are ready, because their programs need the cluster's services. Each is on its own:
 neither the controllers nor the other compute nodes wait for one that is off. `apply` names it at its end.
 
+A change of working compute nodes may break them. So those that need a restart change in batches: the first alone, then
+a fifth at a time. A failure stops the rest.
+
 nova-compute registers itself. But the scheduler starts servers only on hosts in a list of Nova's API database, to which
 `nova-manage cell_v2 discover_hosts` adds them.
 """
 
+import math
 import time
-from collections.abc import Awaitable, Callable, Container, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
@@ -18,7 +22,7 @@ from quorate.converge.apply import StepFailed, run
 from quorate.converge.plan import differing, foreseen
 from quorate.converge.summary import by_host
 from quorate.design.model import Design, HostDesign
-from quorate.errors import HostError, QuorateError
+from quorate.errors import HostError, QuorateError, Refused
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_host, inspect_hosts, states_of
@@ -47,6 +51,7 @@ UP, DOWN, UNREGISTERED, UNKNOWN = "up", "down", "not registered", "unknown"
 UP_TIMEOUT = 180.0
 """Seconds until Nova counts a started nova-compute as up. On a lab node, libvirt alone takes half a minute to start."""
 REGISTER_TIMEOUT = 300.0
+BATCHES = 5
 
 
 def steps(host: HostDesign, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
@@ -124,6 +129,8 @@ class Result:
     """By compute node: why it isn't ready."""
     notices: list[str] = field(default_factory=list)
     """Warnings for the operator."""
+    view: View = field(default_factory=dict, compare=False)
+    """For a plan: the hosts after their files have been written."""
 
 
 class ComputeNodes:
@@ -151,20 +158,22 @@ class ComputeNodes:
         """The changes that `apply` would make. Changes nothing."""
         found: dict[str, list[Planned]] = {}
         notices: list[str] = []
+        view: dict[str, HostState] = {}
 
         async def one(name: str) -> None:
             state = await self._inspect(name)
-            found[name] = foreseen(self._steps[name], {name: state})[0]
+            found[name], written = foreseen(self._steps[name], {name: state})
+            view.update(written)
             notices.extend(hypervisors.notices(state))
 
-        failures = await self._each(one)
+        failures = await self._each(self._steps, one)
         planned = [each for name in self._steps for each in found.get(name, ())]
         if found:
             step = registration(self._design, found)
             if why := step.differs(await _lists(self._hosts, step)):
                 planned.append(Planned(step, why))
         planned += await self._due_zones(failures)
-        return Result([(each, 0.0) for each in planned], failures, sorted(notices))
+        return Result([(each, 0.0) for each in planned], failures, sorted(notices), view)
 
     async def apply(self, progress: Progress, *, verbose: bool = False) -> Result:
         """Makes all changes that are due. Raises nothing for a compute node that fails: it is in the result."""
@@ -172,20 +181,40 @@ class ComputeNodes:
         if not self._steps:
             return result
         with progress.phase(Phase.COMPUTE_NODES.value) as say:
+            restarting: set[str] = set()
 
-            async def one(name: str) -> None:
-                state = await self._inspect(name)
-                result.notices += hypervisors.notices(state)
+            async def change(name: str, state: HostState | None = None) -> None:
+                state = state or await self._inspect(name)
                 for phase in Phase:
                     if due := differing(self._steps[name], {name: state}, phase):
                         with by_host(due, say, verbose=verbose) as details:
-                            for change, steps in in_transfers(due):
-                                await self._do(change, steps, {name: state}, result, details)
+                            for each, steps in in_transfers(due):
+                                await self._do(each, steps, {name: state}, result, details)
                         state = await self._inspect(name, changed=True)
 
-            result.failures = await self._each(one)
-            if configured := [name for name in self._steps if name not in result.failures]:
+            async def change_unless_restarting(name: str) -> None:
+                state = await self._inspect(name)
+                result.notices += hypervisors.notices(state)
+                if _restarts(self._steps[name], state):
+                    restarting.add(name)
+                else:
+                    await change(name, state)
+
+            result.failures = await self._each(self._steps, change_unless_restarting)
+            if configured := [name for name in self._steps if name not in result.failures and name not in restarting]:
                 await self._register(configured, result, say)
+            # A node that is off or refused says nothing about the change. One that an earlier run has broken does.
+            changed = {*restarting, *configured}
+            changed |= {name for name, error in result.failures.items() if isinstance(error, StepFailed)}
+            for batch in batches([name for name in self._steps if name in restarting]):
+                if failed := next((name for name in result.failures if name in changed), None):
+                    result.failures |= {name: _held_back(name, failed) for name in batch}
+                    continue
+                result.failures |= await self._each(batch, change)
+                for name in await self._without_new_report([name for name in batch if name not in result.failures]):
+                    result.failures[name] = _not_up(name, DOWN)
+                if configured := [name for name in batch if name not in result.failures]:
+                    await self._register(configured, result, say)
             for planned in await self._due_zones(result.failures):
                 try:
                     await self._do(planned.step, [planned], {}, result, say)
@@ -197,6 +226,21 @@ class ComputeNodes:
         zones = [step for step in self._zones if step.host not in failed]
         view = await _lists(self._hosts, zones[0]) if zones else {}
         return [Planned(step, why) for step in zones if (why := step.differs(view))]
+
+    async def _without_new_report(self, names: list[str]) -> list[str]:
+        """Waits for their next report. Nova counts a node as up for a minute after the last one of its old process."""
+        first: dict[str, str | None] = {}
+        silent = names
+
+        async def have_reported() -> bool:
+            nonlocal silent
+            if sql := sql_state(await _lists(self._hosts, registration(self._design, names))):
+                times = {name: sql.reported.get(name) for name in silent}
+                silent = [name for name, last in times.items() if first.setdefault(name, last) == last]
+            return not silent
+
+        await until(have_reported, UP_TIMEOUT, every=UP_TIMEOUT / 90)
+        return silent
 
     async def _register(self, names: list[str], result: Result, say: Say) -> None:
         """Registers those that Nova doesn't know, and waits until all are up."""
@@ -233,8 +277,8 @@ class ComputeNodes:
             raise Obstructed(found, changed=changed)
         return state
 
-    async def _each(self, work: Callable[[str], Awaitable[None]]) -> dict[str, QuorateError]:
-        """Does the work for all compute nodes, many at a time. Returns the errors."""
+    async def _each(self, names: Collection[str], work: Callable[[str], Awaitable[None]]) -> dict[str, QuorateError]:
+        """Does the work for these compute nodes, many at a time. Returns the errors."""
 
         async def one(name: str) -> QuorateError | None:
             try:
@@ -243,8 +287,8 @@ class ComputeNodes:
                 return error
             return None
 
-        answers = await in_turns(self._hosts, self._steps, one)
-        return {name: error for name, error in zip(self._steps, answers, strict=True) if error}
+        answers = await in_turns(self._hosts, names, one)
+        return {name: error for name, error in zip(names, answers, strict=True) if error}
 
     async def _do(self, change: Change, steps: Sequence[Planned], view: View, result: Result, say: Say) -> None:
         """Runs one or more steps as one change. Raises StepFailed."""
@@ -253,6 +297,26 @@ class ComputeNodes:
         except QuorateError as error:
             raise StepFailed([(change, error)]) from None
         result.done += [(planned, seconds / len(steps)) for planned in steps]
+
+
+def batches(names: Sequence[str]) -> list[Sequence[str]]:
+    """The first alone, then the others in equal parts."""
+    size = math.ceil(len(names) / BATCHES)
+    return [names[:1], *(names[start : start + size] for start in range(1, len(names), size))] if names else []
+
+
+def _restarts(own: Sequence[Step], state: HostState) -> bool:
+    """Whether the steps restart a program of a working compute node."""
+    if COMPUTE not in state.units or state.units[COMPUTE].active != "active":
+        return False
+    planned, written = foreseen(own, {state.host: state})
+    return any(isinstance(each.step, StartUnits) and each.step.outdated(written) for each in planned)
+
+
+def _held_back(name: str, failed: str) -> Refused:
+    return Refused(
+        f"not changed, because {failed} has failed", where=name, todo="Solve that, and run `quorate apply` again."
+    )
 
 
 def _not_up(name: str, state: str) -> HostError:

@@ -172,6 +172,8 @@ class SqlState:
     """Id, database address and broker addresses, by Nova's API database and the cell's name. Without passwords."""
     hypervisors: Mapping[str, bool] = field(default_factory=dict)
     """Whether nova-compute has reported lately, by host."""
+    reported: Mapping[str, str] = field(default_factory=dict, kw_only=True, compare=False)
+    """The time of that report, as the database prints it."""
     servers: Mapping[str, int] = field(default_factory=dict)
     """The number of servers on each compute node that has any."""
     zones: Mapping[str, str] = field(default_factory=dict)

@@ -186,6 +186,7 @@ def _sql(found: Mapping[str, Any]) -> SqlState:
             for schema, name, id_, database, transport in rows.get("cell", ())
         },
         hypervisors={host: bool(is_up) for host, is_up in rows.get("hypervisor", ())},
+        reported=dict(rows.get("reported", ())),
         servers=dict(rows.get("servers", ())),
         cinder=frozenset(program for (program,) in rows.get("cinder", ())),
         unfilled=frozenset(name for (name,) in rows.get("unfilled", ())),

@@ -58,7 +58,12 @@ class World:
 
     async def inspect_hosts(self, _hosts: Hosts, requests: Mapping[str, Request]) -> dict[str, HostState | HostError]:
         assert all(request.hypervisors for request in requests.values())
-        sql = SqlState(hypervisors=dict(self.hypervisors), mapped=self.mapped) if self.database else None
+        reported = {name: str(name in self.silent or time.monotonic()) for name in self.hypervisors}
+        sql = (
+            SqlState(hypervisors=dict(self.hypervisors), mapped=self.mapped, reported=reported)
+            if self.database
+            else None
+        )
         return {"ctl1": HostError("off"), "ctl2": HostState("ctl2", sql=sql)}
 
     async def host(self, name: str) -> "Machine":
@@ -212,3 +217,33 @@ def test_a_host_without_kvm_works_with_a_warning(world: World) -> None:
     for result in (planned(world), apply(world)):
         (notice,) = result.notices
         assert "cmp1 has no KVM" in notice and not result.failures
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_working_nodes_restart_one_after_the_other_until_one_fails(world: World, monkeypatch, fails: bool) -> None:
+    apply(world)
+    before = world.states["cmp1"]
+    for name, state in world.states.items():
+        newer = dataclasses.replace(state.files["/etc/nova/nova.conf"], written=1.0)
+        Machine(world, name).change(files={**state.files, "/etc/nova/nova.conf": newer})
+    events = []
+
+    async def run(machine: Machine, *argv: str, **_: object) -> None:
+        assert argv[:2] == ("systemctl", "restart")
+        events.append(machine.name)
+        await asyncio.sleep(0)
+        events.append(machine.name)
+        world.silent |= {machine.name} if fails else set()  # it still counts as up
+
+    monkeypatch.setattr(Machine, "run", run)
+    monkeypatch.setattr(compute_nodes, "UP_TIMEOUT", 0.1 if fails else 30)
+    failures = apply(world).failures
+    assert events == (["cmp1"] * 2 if fails else ["cmp1", "cmp1", "cmp2", "cmp2"])
+    assert ("not changed, because cmp1 has failed" in str(failures)) is fails
+    if fails:  # the next run doesn't break the next node
+        world.states["cmp1"], world.hypervisors["cmp1"] = before, False
+        assert "not changed" in str(apply(world).failures["cmp2"])
+
+
+def test_batches() -> None:
+    assert [len(each) for each in compute_nodes.batches([str(each) for each in range(30)])] == [1, 6, 6, 6, 6, 5]

@@ -101,6 +101,7 @@ def queries(
             f"'zone', host, value) FROM `{schema}`.aggregate_hosts JOIN `{schema}`.aggregate_metadata "
             "USING (aggregate_id) WHERE `key` = 'availability_zone'",
             f"'hypervisor', host, {is_up}) FROM `{schema}`.services WHERE `binary` = 'nova-compute' AND NOT deleted",
+            f"'reported', host, {seen}) FROM `{schema}`.services WHERE `binary` = 'nova-compute' AND NOT deleted",
             f"'servers', host, COUNT(*)) FROM `{schema}`.instances WHERE host <> '' AND NOT deleted GROUP BY host",
         ]
     if cinder:

@@ -75,6 +75,10 @@ class StartUnits:
         found = [f"{unit} {why}" for unit in self.files if (why := self._differs(unit, view[self.host]))]
         return "; ".join(found) or None
 
+    def outdated(self, view: View) -> list[str]:
+        """The running units that it restarts."""
+        return [unit for unit, paths in self.files.items() if managed.unread_files(unit, paths, view[self.host])]
+
     def _differs(self, unit: str, state: HostState) -> str | None:
         found = state.units.get(unit)
         if found is None or found.active != "active" or marks.new_unit(unit) in state.pending:
@@ -88,8 +92,7 @@ class StartUnits:
         """
         host, state = await hosts.host(self.host), view[self.host]
         due = [unit for unit in self.files if self._differs(unit, state)]
-        running = [unit for unit in due if managed.unread_files(unit, self.files[unit], state)]
-        if running:
+        if running := self.outdated(view):
             # A socket can't be bound again while the service that received it still runs.
             if sockets := [unit for unit in running if unit.endswith(".socket")]:
                 shown = await host.run("systemctl", "show", "--property=Triggers", "--value", "--", *sockets)
