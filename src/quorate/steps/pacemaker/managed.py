@@ -106,9 +106,9 @@ class Managed:
 
 
 def unread_files(unit: str, paths: tuple[str, ...], state: HostState) -> list[str]:
-    """The files that were written after a running unit last read them."""
+    """The files that were written after a running unit last read them. One that still starts may have read them."""
     found = state.units.get(unit)
-    if found is None or found.active != "active":
+    if found is None or found.active not in (("active",) if unit in RELOADED else ("active", "activating")):
         return []
     since = found.changed if unit in RELOADED else found.started
     return [path for path in paths if (file := state.files.get(path)) and file.written > since]
