@@ -7,6 +7,7 @@ streams      runs programs that send or receive large data
 connecting   logs in to a host
 sudo         runs the commands of another user as root
 turns        works on hundreds of hosts, with a limited number of connections
+lease        a lock on several hosts
 errors       the possible failures, each with its solution
 inspection   reads the state of many hosts, each in one round trip
 bare         reads the basic facts of a host without Python

@@ -5,5 +5,6 @@ compute_services  puts compute nodes into zones, or removes them from Nova and P
 network_caches    makes Nova read the addresses of servers from Neutron again
 own_files         removes a site's own files that have left its folder
 keys              writes and removes Keystone's keys
+lease.sh          takes and releases the cluster's lock
 environment       runs a command with secrets in environment variables
 """
