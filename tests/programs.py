@@ -44,6 +44,8 @@ PACKAGES = {
     "ocf-tester": "resource-agents",
     "ovn-northd": "ovn-central",
     "ovs-vsctl": "openvswitch-switch",
+    "prometheus": "prometheus",
+    "promtool": "prometheus",
     "rclone": "rclone",
     "slapd": "slapd",
     "ss": "iproute2",

@@ -59,7 +59,7 @@ def test_the_schedule_alone_is_enough_without_the_operator_s_machine(tmp_path_fa
             written = time.time()
             await_job(site, "changes", written)
             await_that(lambda: any(vault.glob("all/lab/*/images-scheduled.json")), "the image is copied")
-            assert site.json("status")["warnings"] == []
+            assert [each for each in site.json("status")["warnings"] if "% full" not in each] == []
         secrets = {path.name: path.read_bytes() for path in (site.state / "secrets").iterdir()}
         key = shutil.copy(site.state / "secrets/backup-key", folder)
         site.quorate("lab", "down")

@@ -10,20 +10,16 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from quorate.backup import cloud
-from quorate.backup import warnings as backup_warnings
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.converge import compute_nodes
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
-from quorate.live import NodeState, Replica, State, ovn, unmet
+from quorate.live import Replica, State
 from quorate.live.settling import read_twice
+from quorate.monitoring import health
 from quorate.services.parts import Clone
 from quorate.site import DEFAULT_FILE, Site
-from quorate.steps.host import clocks
 from quorate.steps.removal import aside
-from quorate.steps.removal.aside import Aside
-from quorate.steps.storage import volume_stores
 
 
 def register(app: typer.Typer) -> None:
@@ -35,45 +31,26 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
     """Show nodes, quorum, links, fencing, services, replication and failures.
 
     Exit status 0: the cluster is healthy and redundant.
-    1: something is missing or has failed. Warnings about backups and clocks don't change it.
+    1: something is missing or has failed. Warnings don't change it.
     """
     site = Site.open(file).enter()
 
-    async def look() -> tuple[State, list[Aside], dict[str, str], list[str], list[str]]:
+    async def look() -> health.Health:
         async with site.hosts() as hosts:
-            state = await read_twice(hosts, site.design)
-            reachable = tuple(node.name for node in state.nodes.values() if node.reachable)
-            unused = await aside.look(hosts, site.design, reachable)
-            of_compute_nodes, of_stores, of_restore = await asyncio.gather(
-                compute_nodes.look(hosts, site.design),
-                volume_stores.failures(hosts, site.cluster),
-                cloud.unsolved(site, hosts),
-            )
-            up = [name for name, word in of_compute_nodes.items() if word == compute_nodes.UP]
-            of_ovn = await ovn.faults(hosts, site.design, (*reachable, *up))
-            of_clocks = await clocks.look(hosts, reachable, up)
-            return state, unused, of_compute_nodes, [*of_stores, *of_ovn], [*of_restore, *of_clocks]
+            return await health.look(site, hosts, await read_twice(hosts, site.design))
 
-    state, unused, of_compute_nodes, of_services, notices = asyncio.run(look())
-    missing, warnings = unmet(site.design, state) + of_services, backup_warnings.of_running(site, state) + notices
-    warnings += [
-        f"{each.host} had data that the database may lack. It is set aside in {each.name}. `quorate clean` deletes it."
-        for each in unused
-        if each.kind == "folder"
-    ]
-    missing += [
-        f"compute node {name} is {word} in Nova" for name, word in of_compute_nodes.items() if word != compute_nodes.UP
-    ]
+    found = asyncio.run(look())
+    state, missing = found.state, found.missing
     if output is Format.JSON:
-        unneeded = [aside.as_json(each) for each in unused]
+        unneeded = [aside.as_json(each) for each in found.set_aside]
         whole = {"ready": not missing, "missing": missing, **dataclasses.asdict(state), "set_aside": unneeded}
-        whole |= {"compute_nodes": of_compute_nodes}
-        print(json.dumps({**whole, "warnings": warnings}, indent=2))
+        whole |= {"compute_nodes": found.compute_nodes}
+        print(json.dumps({**whole, "warnings": found.warnings}, indent=2))
     else:
-        show(site.design, state, missing, of_compute_nodes)
-        for line in warnings:
+        show(site.design, state, missing, found.compute_nodes)
+        for line in found.warnings:
             print(f"! {line}")
-        if deletable := "; ".join(str(each) for each in unused if not each.needed and each.kind != "folder"):
+        if deletable := "; ".join(str(each) for each in found.set_aside if not each.needed and each.kind != "folder"):
             print(f"\nNot in the cluster file any more: {deletable}. `quorate clean` deletes this data.")
     raise typer.Exit(1 if missing else 0)
 
@@ -88,7 +65,7 @@ def show(design: Design, state: State, missing: list[str], compute: Mapping[str,
     for node in state.nodes.values():
         nodes.add_row(
             node.name,
-            _node(node),
+            _good(node.word, node.word == "online"),
             _links(state, node.name),
             _good(state.fencing[node.name], state.has_all_fence_devices(node.name)),
         )
@@ -129,7 +106,7 @@ def show(design: Design, state: State, missing: list[str], compute: Mapping[str,
     for line in missing:
         console.print(f"[red]✗[/red] {escape(line)}", soft_wrap=True)  # it may contain a command to copy
     if not missing:
-        console.print("[green]✓[/green] Healthy: the cluster can survive any single failure.")
+        console.print(f"[green]✓[/green] {health.healthy(design)}")
 
 
 def _instances(service: ServiceDesign, design: Design, state: State) -> dict[str, tuple[str, ...]]:
@@ -139,18 +116,6 @@ def _instances(service: ServiceDesign, design: Design, state: State) -> dict[str
         for clone in design.resources
         if isinstance(clone, Clone) and clone.id in service.resources and clone.meta.get("promotable") != "true"
     }
-
-
-def _node(node: NodeState) -> str:
-    if not node.reachable:
-        return _good("unreachable", False) + (" (unclean)" if node.unclean else "")
-    if node.unclean:
-        return _good("unclean", False)
-    if node.standby:
-        return _good("standby", False)
-    if node.online and node.maintenance:
-        return _good("maintenance", False)
-    return _good("online" if node.online else "offline", node.online)
 
 
 def _links(state: State, name: str) -> str:

@@ -128,7 +128,7 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
             for index, (name, node) in enumerate(nodes.items())
         },
         networks=networks,
-        **worked.given((), written, "region", "ssh_user"),
+        **worked.given((), written, "region", "ssh_user", "metrics_port"),
         token=worked.choose(("token",), written.token, TOKEN, "longer than a busy node stalls"),
         disk_timeout=_disk_timeout(worked, written.disk_timeout, objectives.values()),
         services=services,

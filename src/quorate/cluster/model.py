@@ -388,6 +388,8 @@ class Cluster(Model):
     ceph: Ceph | None = None
     region: str = REGION
     ssh_user: str = SSH_USER
+    metrics_port: int | None = None
+    """Of the exporter for Prometheus. None: there is none."""
     size: int = 1
     """The factor for the processes of APIs. It isn't in the file: `plan` and `apply` measure it on the controllers."""
 

@@ -302,6 +302,7 @@ class WrittenCluster(Written):
     compute_groups: dict[str, WrittenGroup] = Field(default_factory=dict, alias="compute-groups")
     region: Region = None
     ssh_user: Login = None
+    metrics_port: Port = None
     networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
     token: Token = None
     disk_timeout: DiskTimeout = None

@@ -42,7 +42,7 @@ def spell(cluster: Cluster) -> dict[str, Any]:
     compute_nodes = {name: _node(node) for name, node in cluster.compute_nodes.items()}
     return {
         "cluster": cluster.name,
-        **cluster.model_dump(include={"region", "ssh_user"}, exclude_defaults=True),
+        **cluster.model_dump(include={"region", "ssh_user", "metrics_port"}, exclude_defaults=True),
         "nodes": {name: _node(node) for name, node in cluster.nodes.items()},
         **({"compute-nodes": compute_nodes} if compute_nodes else {}),
         "networks": {name: _network(network) for name, network in cluster.networks.items()},

@@ -6,6 +6,7 @@ corosync   corosync.conf
 fencing    the fence devices of each node
 precedence which service moves first when a node fails or stops
 firewall   closes the cluster's ports to other hosts
+monitoring the exporter for Prometheus
 paths      what each host needs of its networks: their MTU, and names
 cib        Pacemaker's configuration (CIB): generates it, and merges it into that of a running cluster
 successors own resource agents that replace others in clusters of earlier releases
@@ -15,6 +16,7 @@ from quorate.cluster.model import Cluster
 from quorate.design.fencing import devices, fencing
 from quorate.design.firewall import firewall
 from quorate.design.model import Design, HostDesign
+from quorate.design.monitoring import exporters
 from quorate.design.pacemaker import PROPERTIES, RESOURCE_DEFAULTS, foundation
 from quorate.design.paths import paths
 from quorate.design.precedence import precedence
@@ -30,6 +32,7 @@ def work_out(cluster: Cluster) -> Design:
     whole = join([foundation(cluster), fencing(cluster), paths(cluster), *parts(cluster)])
     fence_devices = tuple(devices(cluster))
     orders = precedence(whole, (each.resource.id for each in fence_devices))
+    whole = join([whole, exporters(cluster, whole, fence_devices)])
     whole = join([whole, orders, firewall(cluster, whole.listeners)])
     return Design(
         cluster=cluster.name,

@@ -8,15 +8,12 @@ import json
 from collections.abc import Mapping
 
 from quorate.design.model import Design
+from quorate.design.monitoring import TASKS
 from quorate.live.state import Backups, State
 from quorate.services.blocks.backup_schedule import (
-    IMAGES_RESULT,
     IMAGES_SERVICE,
-    LOGS_RESULT,
     LOGS_SERVICE,
-    RESULT,
     SERVICE,
-    VERIFIED_RESULT,
 )
 from quorate.services.database import mariadb
 
@@ -26,8 +23,6 @@ UNCOPIED = 300
 """Seconds after which changes should long have been copied. They are copied every minute, but a failover takes time."""
 UNCOPIED_IMAGES = 2 * 3600
 """The same for images, which may be large."""
-RESULTS = {SERVICE: (RESULT, VERIFIED_RESULT), LOGS_SERVICE: (LOGS_RESULT,), IMAGES_SERVICE: (IMAGES_RESULT,)}
-"""By systemd unit: the files with its results."""
 
 
 def hosts(design: Design) -> tuple[str, ...]:
@@ -38,7 +33,7 @@ def hosts(design: Design) -> tuple[str, ...]:
 
 def results(design: Design, host: str) -> frozenset[str]:
     """The files in which a host records its last attempts."""
-    return frozenset(path for unit in design.hosts[host].units for path in RESULTS.get(unit.name, ()))
+    return frozenset(path for unit in design.hosts[host].units for path in TASKS.get(unit.name, {}).values())
 
 
 def read(texts: Mapping[str, Mapping[str, str]], path: str) -> dict[str, Backups]:

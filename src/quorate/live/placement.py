@@ -10,7 +10,8 @@ from collections.abc import Collection, Iterator, Mapping
 
 from quorate.design.model import Design
 from quorate.live.state import ResourceState, State
-from quorate.services.parts import Clone, Colocation, Location, Order, Primitive, Resource
+from quorate.services.parts import Clone, Colocation, Order, Primitive, Resource
+from quorate.services.parts import allowed as allowed_hosts
 
 PROMOTED = "Promoted"
 ACTIVE = ("Started", PROMOTED)
@@ -108,13 +109,7 @@ def _incomplete(clone: Clone, own: list[ResourceState], running: list[ResourceSt
 
 
 def _allowed(resource: Resource, design: Design) -> set[str]:
-    """The hosts on which a resource may run."""
-    banned = {
-        each.node
-        for each in design.constraints
-        if isinstance(each, Location) and each.resource == resource.id and each.score == "-INFINITY"
-    }
-    return {*design.hosts} - banned
+    return allowed_hosts(resource, design.hosts, design.constraints)
 
 
 def _at(each: ResourceState) -> str:

@@ -23,6 +23,15 @@ class NodeState:
     """Pacemaker doesn't start, stop or recover anything there, because the node or the whole cluster is in maintenance.
     """
 
+    @property
+    def word(self) -> str:
+        """The state in short."""
+        if not self.reachable:
+            return "unreachable (unclean)" if self.unclean else "unreachable"
+        if self.unclean or self.standby:
+            return "unclean" if self.unclean else "standby"
+        return "offline" if not self.online else "maintenance" if self.maintenance else "online"
+
 
 @dataclass(frozen=True)
 class Replica:

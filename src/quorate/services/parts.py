@@ -210,6 +210,12 @@ Resource = Primitive | Clone
 Constraint = Colocation | Order | Location | AttributeRule
 
 
+def allowed(resource: Resource, hosts: Iterable[str], constraints: Iterable[Constraint]) -> set[str]:
+    """Those of the hosts on which a resource may run."""
+    own = (each for each in constraints if isinstance(each, Location) and each.resource == resource.id)
+    return set(hosts) - {each.node for each in own if each.score == "-INFINITY"}
+
+
 class Reach(enum.StrEnum):
     """Who may connect to a port."""
 

@@ -12,6 +12,7 @@ from quorate.converge.compute_nodes import DOWN, UP
 from quorate.design.model import Design
 from quorate.hosts import Hosts
 from quorate.live import State, interpret
+from quorate.monitoring import health
 
 SERVICES = "{database: , messaging: , identity: , image: , placement: , compute: , network: }"
 FILE = f"cluster: cloud\nnodes: [ctl1, ctl2, ctl3]\ncompute-nodes: [cmp1, cmp2]\nservices: {SERVICES}\n"
@@ -28,8 +29,8 @@ def test_compute_nodes_that_are_not_up_in_nova_are_missing(tmp_path: Path, monke
         return {"cmp1": UP, "cmp2": DOWN}
 
     monkeypatch.setattr(status, "read_twice", read)
-    monkeypatch.setattr(status.aside, "look", unused)
-    monkeypatch.setattr(status.compute_nodes, "look", look)
+    monkeypatch.setattr(health.aside, "look", unused)
+    monkeypatch.setattr(health.compute_nodes, "look", look)
     (tmp_path / "cloud.yaml").write_text(FILE)
     app = typer.Typer()
     status.register(app)

@@ -24,7 +24,7 @@ Request, each key optional:
     keys: folders with numbered keys. The answer has their hashes
     mountpoints: folders where a file system should be mounted
     folders: folders, for the names in them
-    texts: small files without secrets
+    texts: small files
     broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster and its streams
     galera: ADDRESS:PORT of `galera.state`, for the state of this host's server, and the data that it has set aside
     router: ADDRESS:PORT of a service whose clients HAProxy sends to one server, to find out to which

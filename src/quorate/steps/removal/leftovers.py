@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate import node
+from quorate.design import monitoring
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Host, Hosts
@@ -37,6 +38,7 @@ PLACES = frozenset(
         *(f"/etc/quorate/{folder}/*" for folder in ("backup", "bmc", "files", "messaging", "tls", "uwsgi")),
         f"{fingerprints.FOLDER}*",
         "/etc/quorate/firewall.*",
+        monitoring.SETTINGS,
         "/etc/quorate/haproxy.cfg",
         "/etc/quorate/image-paste.ini",
         "/etc/systemd/system/*.d/quorate.conf",
@@ -165,6 +167,7 @@ async def remove(host: Host, paths: Iterable[str], say: Say) -> None:
     """Removes files with all that belongs to them, and stops the units that systemd has started for them."""
     paths = [path for path in paths if not await _is_in_use(host, path, say)]
     units = [unit for unit in STARTED if f"/etc/systemd/system/{unit}.d/quorate.conf" in paths]
+    units += [monitoring.UNIT] if monitoring.SETTINGS in paths else []
     if units:
         await host.run("systemctl", "disable", "--now", "--quiet", "--", *units, under=WITHOUT_SYSV, timeout=120)
     for listed in [path for path in paths if path.startswith(own_files.LISTS)]:

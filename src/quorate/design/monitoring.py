@@ -1,0 +1,104 @@
+"""The exporter for Prometheus on each controller, with `metrics_port`. Its settings say what should run."""
+
+import json
+from collections.abc import Iterable, Sequence
+
+from quorate.cluster.findings import Problem
+from quorate.cluster.model import Cluster
+from quorate.design.model import FenceDesign
+from quorate.services.blocks import backup_schedule
+from quorate.services.blocks.node_programs import launcher
+from quorate.services.database import galera
+from quorate.services.messaging import rabbitmq
+from quorate.services.parts import Clone, File, Listener, Part, Reach, Resource, Unit, Volume, allowed
+
+UNIT, PROGRAM, SETTINGS = "quorate-exporter.service", "/usr/lib/quorate/exporter", "/etc/quorate/exporter.json"
+FOLDERS = ("/", "/var/lib", "/var/log", galera.DATA, rabbitmq.DATA, "/var/lib/nova/instances")
+TASKS = {
+    backup_schedule.SERVICE: {"database": backup_schedule.RESULT, "verification": backup_schedule.VERIFIED_RESULT},
+    backup_schedule.LOGS_SERVICE: {"changes": backup_schedule.LOGS_RESULT},
+    backup_schedule.IMAGES_SERVICE: {"images": backup_schedule.IMAGES_RESULT},
+}
+"""By systemd unit: its tasks, and the files with their results."""
+UNIT_FILE = f"""\
+[Unit]
+Description=Metrics of Quorate's cluster for Prometheus
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart={PROGRAM} {SETTINGS}
+Restart=always
+RestartSec=5
+# No ProtectSystem: in a mount namespace, the unit would have its own copy of each replicated volume's mount.
+CapabilityBoundingSet=CAP_DAC_OVERRIDE
+NoNewPrivileges=yes
+
+[Install]
+WantedBy=multi-user.target
+"""
+
+
+def reserves(files: Iterable[File], volumes: Iterable[Volume]) -> dict[str, list[str]]:
+    """The request for `quorate.node.inspection.reserves` on a host with these files."""
+    return {
+        "folders": [*FOLDERS, *(volume.mountpoint for volume in volumes)],
+        "certificates": [file.path for file in files if file.path.endswith(".pem")],
+    }
+
+
+def exporters(cluster: Cluster, whole: Part, fence_devices: Sequence[FenceDesign]) -> Part:
+    """The exporters for all other parts."""
+    if (port := cluster.metrics_port) is None:
+        return Part()
+    taken = {each.port for name in cluster.nodes for each in whole.listeners.get(name, ())}
+    if port in taken or port not in range(1024, 32768):  # see `firewall`
+        what, todo = f"the exporter can't use port {port}", "Choose a free one from 1024 to 32767, such as 9664."
+        return Part(problems=(Problem("bad-port", ("metrics_port",), what, todo=todo),))
+    fencing = {each.resource.id: each.target for each in fence_devices}
+    shared = {
+        "port": port,
+        "members": list(cluster.nodes),
+        "fence_devices": fencing,
+        "instances": {
+            each.primitive.id: _instances(each, cluster, whole) for each in whole.resources if each.id not in fencing
+        },
+        "backup_every": next((each.backup_every for each in whole.services if each.backup_every), None),
+    }
+    addresses = {name: str(cluster.internal_address(name)) for name in cluster.nodes}
+    return Part(
+        files={
+            name: (
+                launcher(PROGRAM, "units/exporter", restarts=(UNIT,)),
+                File(
+                    SETTINGS,
+                    (json.dumps({"address": address, **shared, **_own(name, whole)}, indent=1),),
+                    restarts=(UNIT,),
+                ),
+                File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
+            )
+            for name, address in addresses.items()
+        },
+        units=dict.fromkeys(cluster.nodes, (Unit(UNIT, enabled=True),)),
+        listeners={name: (Listener(port, address, "exporter", Reach.NETWORK),) for name, address in addresses.items()},
+    )
+
+
+def _own(host: str, whole: Part) -> dict[str, object]:
+    units = {each.name: each.beside for each in whole.units[host] if each.enabled or each.beside}
+    server = next((each.servers[host] for each in whole.services if host in each.servers), "")
+    return {
+        "request": {
+            "cluster": ["crm_mon", "links"],
+            "units": sorted({*units, *units.values()} - {""}),
+            "galera": server,
+        },
+        "units": units,
+        "volumes": {each.name: str(each.minor) for each in whole.volumes if host in each.hosts},
+        "backups": {task: path for each in whole.units[host] for task, path in TASKS.get(each.name, {}).items()},
+        **reserves(whole.files[host], whole.volumes),
+    }
+
+
+def _instances(resource: Resource, cluster: Cluster, whole: Part) -> int:
+    hosts = len(allowed(resource, cluster.nodes, whole.constraints))
+    return min(int(resource.meta.get("clone-max", hosts)), hosts) if isinstance(resource, Clone) else 1

@@ -1,0 +1,139 @@
+# Rules for the metrics of Quorate's exporter. A lost node is one alert: its links, replicas and instances are left out.
+groups:
+  - name: quorate
+    interval: 15s
+    rules:
+      - record: quorate:survives_failure
+        expr: min by (cluster) (quorate_ready or up{job="quorate"})
+      - record: quorate:members_absent
+        expr: sum by (cluster) (1 - min by (cluster, member) (quorate_member_online * quorate_member_in_service))
+      - alert: QuorateNoQuorum
+        expr: >-
+          max by (cluster) (quorate_quorum or up{job="quorate"}) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No controller of {{ $labels.cluster }} reports quorum."
+          runbook_url: docs/alerts.md#quoratenoquorum
+      - alert: QuorateResourceDown
+        expr: >-
+          max by (cluster, resource) (quorate_resource_up) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.resource }} runs on no node."
+          runbook_url: docs/alerts.md#quorateresourcedown
+      - alert: QuorateNodeLost
+        expr: >-
+          max by (cluster, member) (quorate_member_online) == 0
+          and max by (cluster, member) (quorate_member_in_service) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.member }} has left the cluster."
+          runbook_url: docs/alerts.md#quoratenodelost
+      - alert: QuorateFenceDeviceDown
+        expr: >-
+          max by (cluster, member, device) (quorate_fence_device_up) == 0
+          and on (cluster, member) quorate_member_online == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.device }} can't fence {{ $labels.member }}."
+          runbook_url: docs/alerts.md#quoratefencedevicedown
+      - alert: QuorateDatabaseDown
+        expr: >-
+          max by (cluster) (quorate_galera_healthy) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No Galera server executes statements."
+          runbook_url: docs/alerts.md#quoratedatabasedown
+      - alert: QuorateResourceDegraded
+        expr: >-
+          max by (cluster, resource) (quorate_resource_complete) == 0
+          unless on (cluster) quorate:members_absent > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.resource }} lacks an instance, or isn't managed."
+          runbook_url: docs/alerts.md#quorateresourcedegraded
+      - alert: QuorateReplicaBehind
+        expr: >-
+          (quorate_replica_healthy == 0 or quorate_galera_healthy == 0)
+          unless on (cluster) quorate:members_absent > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The replication of {{ $labels.service }} is incomplete on {{ $labels.node }}."
+          runbook_url: docs/alerts.md#quoratereplicabehind
+      - alert: QuorateLinkDown
+        expr: >-
+          quorate_link_up == 0 and on (cluster, member) quorate_member_online == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Link {{ $labels.link }} from {{ $labels.node }} to {{ $labels.member }} is down."
+          runbook_url: docs/alerts.md#quoratelinkdown
+      - alert: QuorateUnitDown
+        expr: >-
+          quorate_unit_active == 0 and on (cluster, node) quorate_quorum == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.unit }} doesn't run on {{ $labels.node }}."
+          runbook_url: docs/alerts.md#quorateunitdown
+      - alert: QuorateExporterDown
+        expr: >-
+          label_replace(up{job="quorate"}, "member", "$1", "node", "(.*)") == 0
+          and on (cluster, member) quorate_member_online == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} is online, but sends no metrics."
+          runbook_url: docs/alerts.md#quorateexporterdown
+      - alert: QuorateLongMaintenance
+        expr: >-
+          max by (cluster, member) (quorate_member_in_service) == 0
+        for: 4h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} is still in standby or maintenance."
+          runbook_url: docs/alerts.md#quoratelongmaintenance
+      - alert: QuorateBackupFailed
+        expr: >-
+          max by (cluster, task) (quorate_backup_attempt_timestamp_seconds and quorate_backup_failed == 1)
+          == max by (cluster, task) (quorate_backup_attempt_timestamp_seconds{task!="changes"})
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup task has failed: {{ $labels.task }}."
+          runbook_url: docs/alerts.md#quoratebackupfailed
+      - alert: QuorateBackupOld
+        expr: >-
+          time() - max by (cluster, task) (quorate_backup_success_timestamp_seconds{task="database"})
+          > on (cluster) group_left 2 * max by (cluster) (quorate_backup_interval_seconds)
+          or time() - max by (cluster, task) (quorate_backup_success_timestamp_seconds{task="changes"}) > 300
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A backup task is overdue: {{ $labels.task }}."
+          runbook_url: docs/alerts.md#quoratebackupold
+      - alert: QuorateCertificateExpires
+        expr: >-
+          min by (cluster, file) (quorate_certificate_expiry_timestamp_seconds) - time() < 30 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.file }} expires within 30 days."
+          runbook_url: docs/alerts.md#quoratecertificateexpires
+      - alert: QuorateFilesystemFills
+        expr: >-
+          quorate_filesystem_used_bytes / (quorate_filesystem_used_bytes + quorate_filesystem_available_bytes) > 0.85
+          or predict_linear(quorate_filesystem_available_bytes[7d], 30 * 86400) < 0
+          and quorate_filesystem_available_bytes offset 2d
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.mountpoint }} on {{ $labels.node }} is nearly full, or will be in 30 days."
+          runbook_url: docs/alerts.md#quoratefilesystemfills

@@ -1,0 +1,64 @@
+"""Everything that `quorate status` reports."""
+
+import asyncio
+from dataclasses import dataclass
+
+from quorate.backup import cloud
+from quorate.backup import warnings as backup_warnings
+from quorate.converge import compute_nodes
+from quorate.design.model import Design
+from quorate.hosts import Hosts
+from quorate.live import State, ovn, reserves, unmet
+from quorate.site import Site
+from quorate.steps.host import clocks
+from quorate.steps.removal import aside
+from quorate.steps.removal.aside import Aside
+from quorate.steps.storage import volume_stores
+
+
+@dataclass(frozen=True)
+class Health:
+    """A cloud at one moment."""
+
+    state: State
+    missing: list[str]
+    """The unmet conditions of "ready", each a sentence."""
+    warnings: list[str]
+    compute_nodes: dict[str, str]
+    """Their states in Nova."""
+    set_aside: list[Aside]
+
+
+def healthy(design: Design) -> str:
+    """What an operator may conclude if nothing is missing."""
+    if design.compute_hosts:
+        return "Healthy: the control plane can survive any single failure. Servers stop if their compute node fails."
+    return "Healthy: the cluster can survive any single failure."
+
+
+async def look(site: Site, hosts: Hosts, state: State) -> Health:
+    """Completes the state of the cluster."""
+    reachable = tuple(node.name for node in state.nodes.values() if node.reachable)
+    unused = await aside.look(hosts, site.design, reachable)
+    in_nova, of_stores, of_restore = await asyncio.gather(
+        compute_nodes.look(hosts, site.design), volume_stores.failures(hosts, site.cluster), cloud.unsolved(site, hosts)
+    )
+    up = [name for name, word in in_nova.items() if word == compute_nodes.UP]
+    missing = [
+        *unmet(site.design, state),
+        *of_stores,
+        *await ovn.faults(hosts, site.design, (*reachable, *up)),
+        *(f"compute node {name} is {word} in Nova" for name, word in in_nova.items() if word != compute_nodes.UP),
+    ]
+    warnings = [
+        *backup_warnings.of_running(site, state),
+        *of_restore,
+        *await clocks.look(hosts, reachable, up),
+        *await reserves.look(hosts, site.design, (*reachable, *up)),
+    ]
+    warnings += [
+        f"{each.host} had data that the database may lack. It is set aside in {each.name}. `quorate clean` deletes it."
+        for each in unused
+        if each.kind == "folder"
+    ]
+    return Health(state, missing, warnings, in_nova, unused)

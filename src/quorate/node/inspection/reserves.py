@@ -1,0 +1,49 @@
+"""What runs out by itself: space in file systems, and the validity of certificates.
+
+Request on stdin, in JSON: `folders` and `certificates`, lists of paths. Missing ones are left out.
+"""
+
+import binascii
+import calendar
+import contextlib
+import json
+import os
+import re
+import sys
+
+from quorate.node.inspection.files import read
+
+CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----(.*?)-----END", re.DOTALL)
+VALIDITY = re.compile(rb"\x30[\x1e\x20\x22][\x17\x18][\x0d\x0f]\d+Z[\x17\x18][\x0d\x0f](\d\d)?(\d{12})Z")
+"""In DER (RFC 5280, 4.1.2.5). The standard library has no public parser of certificates."""
+
+
+def space(folders: list[str]) -> dict[str, tuple[int, int]]:
+    """By mount point: the used and the available bytes of the file systems with these folders."""
+    found: dict[int, tuple[str, tuple[int, int]]] = {}
+    for folder in folders:
+        with contextlib.suppress(OSError):
+            about, point = os.statvfs(folder), os.path.realpath(folder)
+            while not os.path.ismount(point):
+                point = os.path.dirname(point)
+            sizes = (about.f_blocks - about.f_bfree) * about.f_frsize, about.f_bavail * about.f_frsize
+            found.setdefault(os.stat(folder).st_dev, (point, sizes))
+    return dict(found.values())
+
+
+def expiries(paths: list[str]) -> dict[str, int]:
+    """By file: when the first of its certificates expires, in seconds since 1970."""
+    found: dict[str, int] = {}
+    for path in paths:
+        for text in CERTIFICATE.findall(read(path)):
+            with contextlib.suppress(ValueError):
+                if validity := VALIDITY.search(binascii.a2b_base64(text)):
+                    year, *rest = map(int, re.findall(rb"..", validity[2]))
+                    end = calendar.timegm((100 * int(validity[1] or 20) + year, *rest))
+                    found[path] = min(end, found.get(path, end))
+    return found
+
+
+if __name__ == "__main__":
+    request = json.load(sys.stdin)
+    json.dump({"space": space(request["folders"]), "expiries": expiries(request["certificates"])}, sys.stdout)
