@@ -5,10 +5,10 @@ from typing import Annotated
 
 import typer
 
-from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile
 from quorate.site import DEFAULT_FILE, Site
+from quorate.site.locks import only_one
 from quorate.steps.removal import aside
 from quorate.steps.removal.aside import Aside
 

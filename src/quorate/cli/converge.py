@@ -1,7 +1,6 @@
 """`quorate plan` and `quorate apply`: list the changes that the cluster file requires, and make them."""
 
 import asyncio
-import contextlib
 import json
 import sys
 import time
@@ -9,28 +8,42 @@ from collections.abc import Mapping, Sequence
 from typing import Annotated
 
 import typer
-from rich.console import Console
 
-from quorate.cli import clouds
+from quorate.cli import clouds, moment, plan_output
 from quorate.cli.backup_site import save_settings
+from quorate.cli.plan_output import Prospect
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
-from quorate.converge import ComputeNodes, Converging, Outcome, Phase, Planned, failed_starts, sizes, steps
+from quorate.converge import (
+    ComputeNodes,
+    Converging,
+    Outcome,
+    Phase,
+    Step,
+    changed_lines,
+    consequences,
+    failed_starts,
+    sizes,
+    steps,
+)
 from quorate.converge.compute_nodes import Result
 from quorate.converge.requirements import all_at_once, unmet
 from quorate.design import work_out
-from quorate.errors import QuorateError
+from quorate.errors import QuorateError, Refused
 from quorate.hosts import Hosts
 from quorate.live import State, faults, interpret, planned, requests, wait_until_ready
+from quorate.live.effects import by_service
 from quorate.live.settling import settle
 from quorate.progress import Progress, Say, Silent
 from quorate.site import DEFAULT_FILE, Site
-from quorate.site.locks import locked
+from quorate.site.locks import only_one
 from quorate.steps.host import clocks
 from quorate.steps.storage import volume_stores
 from quorate.steps.storage.ceph_access import ceph_steps
 from quorate.steps.storage.stores import store_steps
 
+HAS_CHANGES = 3
+"""An exit status. 2 means bad input."""
 SETTLE_TIMEOUT = 180.0
 """Seconds for changed services to start and for temporary failures to end, before the wait for "ready" begins."""
 
@@ -41,52 +54,73 @@ def register(app: typer.Typer) -> None:
     app.command()(apply)
 
 
-def plan(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None:
+def plan(
+    file: ClusterFile = DEFAULT_FILE,
+    output: Output = Format.TEXT,
+    detailed_exitcode: Annotated[
+        bool, typer.Option("--detailed-exitcode", help=f"Exit with {HAS_CHANGES} if there are changes.")
+    ] = False,
+) -> None:
     """Show the changes that `apply` would make. Changes nothing."""
     site = Site.open(file)
     site.require_bmcs()
     site.enter().warn()
 
-    async def look() -> tuple[list[Planned], list[str]]:
+    async def look() -> tuple[list[Prospect], list[str], bool]:
         async with site.hosts() as hosts:
-            async with all_at_once(site.cluster, site.design, hosts):
-                prospect = await (await _converging(site, hosts)).plan()
-            result = await _compute_nodes(site, hosts).plan()
-            due = [*prospect.planned, *(each for each, _ in result.done)]
-            bare = [each.step.host for each in due if each.step.host and each.step.phase is Phase.PYTHON]
+            prospects, result = await _prospects(site, hosts)
+            due = [each.planned.step for each in prospects]
+            bare = [step.host for step in due if step.host and step.phase is Phase.PYTHON]
             found = await unmet(site.cluster, site.design, hosts, bare)
-            return due, [
-                *prospect.notices,
+            warnings = [
                 *result.notices,
                 *await _clocks(site, hosts, result),
                 *(f"`apply` will refuse {each.host}: {each.what}. {each.todo}" for each in found),
                 *_failures(result.failures),
             ]
+            return prospects, warnings, bool(found or result.failures)
 
-    planned, warnings = asyncio.run(look())
-    if output is Format.JSON:
-        print(json.dumps([_as_json(each) for each in planned], indent=2))
-        _warn(warnings)
-        return
-    console = Console(highlight=False, soft_wrap=True)
-    phase = None
-    for each in planned:
-        if each.step.phase is not phase:
-            phase = each.step.phase
-            console.print(f"[bold]{phase.value}[/bold]")
-        console.print(f"  {_line(each)}", markup=False)
-    print(
-        "\nNothing was changed. `quorate apply` makes these changes."
-        if planned
-        else "No changes needed: all hosts match the cluster file."
-    )
+    prospects, warnings, has_failed = asyncio.run(look())
+    plan_output.show(site.design, prospects, output)
     _warn(warnings)
+    if detailed_exitcode:
+        raise typer.Exit(1 if has_failed else HAS_CHANGES if prospects else 0)
+
+
+async def _prospects(site: Site, hosts: Hosts) -> tuple[list[Prospect], Result]:
+    """All steps that are due; and the plan of the compute nodes, with the notices of all hosts."""
+    async with all_at_once(site.cluster, site.design, hosts):
+        own = await (await _converging(site, hosts, steps(site.design, site.secret))).plan()
+    result = await _compute_nodes(site, hosts).plan()
+    result.notices[:0] = own.notices
+    prospects = []
+    for due, view in ((own.planned, own.view), ([each for each, _ in result.done], result.view)):
+        lines = await changed_lines.read(due, site.design, site.secret, view, hosts)
+        for each in due:
+            found = await consequences.of_step(each.step, site.design, view, hosts)
+            prospects.append(Prospect(each, lines.get((each.step.host, each.step.title), []), found))
+    return prospects, result
+
+
+async def _refuse_outages(site: Site, hosts: Hosts, limit: float) -> None:
+    prospects, _ = await _prospects(site, hosts)
+    effects = by_service(site.design, (effect for each in prospects for effect in each.effects))
+    if over := "".join(f"\n  - {each.service}: {each.outage}" for each in effects if each.seconds > limit):
+        raise Refused(
+            f"the changes would interrupt services for more than {limit:g} s:{over}",
+            where="--max-outage",
+            means="Nothing was changed.",
+            todo="`quorate plan` shows the reasons. Raise or omit the limit when an outage suits you.",
+        )
 
 
 def apply(
     file: ClusterFile = DEFAULT_FILE,
     output: Output = Format.TEXT,
     verbose: Annotated[bool, typer.Option("--verbose", "-v", help="Print a line for each file.")] = False,
+    max_outage: Annotated[
+        str | None, typer.Option(metavar="DURATION", help="Change nothing if a longer outage of a service is expected.")
+    ] = None,
 ) -> None:
     """Configure the hosts and the cluster as in the cluster file, and wait until the cluster is ready.
 
@@ -95,18 +129,19 @@ def apply(
     is off; all other changes are made then.
     """
     quiet, started = output is Format.JSON, time.monotonic()
+    limit = None if max_outage is None else moment.seconds(max_outage, "--max-outage", may_be_zero=True)
     site = Site.open(file)
     site.warn()
     site.require_bmcs()
     shown = Silent() if quiet else progress()
-    outcome = converge(site.enter(), shown, verbose=verbose)
+    outcome = converge(site.enter(), shown, verbose=verbose, max_outage=limit)
     stores = [] if outcome.maintenance else asyncio.run(_verify_stores(site, shown))
     outcome.notices += stores
     exceptions = {"planned work": outcome.maintenance, "compute nodes": outcome.compute_failures, "Cinder": stores}
     unready = " and ".join(name for name, found in exceptions.items() if found)
     ready = not unready
     if quiet:
-        done = [{**_as_json(planned), "seconds": round(seconds, 1)} for planned, seconds in outcome.done]
+        done = [{**plan_output.as_json(planned), "seconds": round(seconds, 1)} for planned, seconds in outcome.done]
         seconds = round(time.monotonic() - started, 1)
         whole = {"changed": bool(done), "steps": done, "ready": ready, "seconds": seconds, "notices": outcome.notices}
         failures = {name: str(error) for name, error in outcome.compute_failures.items()}
@@ -126,17 +161,22 @@ async def _verify_stores(site: Site, shown: Progress) -> list[str]:
         return await volume_stores.verify(hosts, site.cluster, shown)
 
 
-def converge(site: Site, shown: Progress | None = None, *, verbose: bool = False) -> Outcome:
+def converge(
+    site: Site, shown: Progress | None = None, *, verbose: bool = False, max_outage: float | None = None
+) -> Outcome:
     """Applies the cluster file and waits until the cluster is ready, or only planned work is missing. Raises
     QuorateError.
     """
     shown = shown or progress()
     clouds.write(site)
+    all_steps = steps(site.design, site.secret)  # refuses bad secrets and certificates before any connection
 
     async def bring_about() -> Outcome:
         async with site.hosts() as hosts:
+            if max_outage is not None:
+                await _refuse_outages(site, hosts, max_outage)
             async with all_at_once(site.cluster, site.design, hosts):
-                converging = await _converging(site, hosts)
+                converging = await _converging(site, hosts, all_steps)
                 outcome = await converging.apply(shown, verbose=verbose)
             state = interpret(outcome.view, site.design)
             if outcome.done or faults(site.design, state):
@@ -168,9 +208,8 @@ async def _until_ready(hosts: Hosts, site: Site, say: Say, *, after_changes: boo
         return await wait_until_ready(hosts, site.design, say, despite_maintenance=True)
 
 
-async def _converging(site: Site, hosts: Hosts) -> Converging:
+async def _converging(site: Site, hosts: Hosts, all_steps: Sequence[Step]) -> Converging:
     cluster, design = site.cluster, site.design
-    all_steps = steps(design, site.secret)  # refuses bad secrets and certificates before any connection
     # Without Identity there is no API.
     if cluster.services.identity and (size := await sizes.measure(hosts, cluster.nodes)) > 1:
         cluster = cluster.model_copy(update={"size": size})
@@ -198,22 +237,7 @@ def _failures(errors: Mapping[str, QuorateError]) -> list[str]:
     ]
 
 
-def only_one(site: Site) -> contextlib.AbstractContextManager[None]:
-    """Locks the cluster against concurrent changes. Raises Refused."""
-    return locked(site, "apply.lock", "`quorate apply` or `keys rotate`")
-
-
 def _warn(notices: Sequence[str]) -> None:
     """Prints warnings that need action by the operator."""
     for notice in notices:
         print(f"Warning: {notice}", file=sys.stderr)
-
-
-def _line(planned: Planned) -> str:
-    where = f"{planned.step.host}: " if planned.step.host else ""
-    return f"{where}{planned.step.title} ({planned.why})"
-
-
-def _as_json(planned: Planned) -> dict[str, str | None]:
-    step = planned.step
-    return {"phase": step.phase.name.lower(), "host": step.host, "step": step.title, "why": planned.why}

@@ -10,7 +10,6 @@ from rich.console import Console
 from rich.table import Table
 
 from quorate.cli.backup_site import save_settings
-from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.credentials.keyring import STAGED, KeyRing, fingerprint
@@ -22,6 +21,7 @@ from quorate.progress import Progress, Silent
 from quorate.services import identity
 from quorate.services.parts import KeyRepository
 from quorate.site import DEFAULT_FILE, Site
+from quorate.site.locks import only_one
 from quorate.steps.data import keys
 
 app = typer.Typer(help="Compare and rotate the keys of the Identity service.", no_args_is_help=True)

@@ -1,7 +1,8 @@
-"""A moment in the past, as people write it."""
+"""Moments in the past and durations, as people write them."""
 
 from datetime import UTC, datetime
 
+from quorate.cluster import units
 from quorate.errors import InputError
 
 OPTION = "--at"
@@ -31,3 +32,16 @@ def describe(moment: datetime) -> str:
     if not moment.utcoffset():
         return utc
     return f"{moment.strftime('%Y-%m-%d %H:%M:%S')} {moment.tzname()} ({utc})"
+
+
+def seconds(span: str, option: str = "--for", *, may_be_zero: bool = False) -> float:
+    """Parses a duration: `30m`, `90s`, `2h`. Raises InputError."""
+    try:
+        found = 0 if span == "0" else units.duration(span + "in" if span.endswith("m") else span).total_seconds()
+    except ValueError:
+        found = -1
+    if found < 0 or not (found or may_be_zero):
+        raise InputError(
+            f"`{span}` isn't a valid duration", where=f"{option} {span}", todo="write it as 90s, 30m or 2h"
+        )
+    return found

@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile
 from quorate.errors import HostError, InputError, Refused
@@ -22,6 +21,7 @@ from quorate.services import messaging
 from quorate.services.blocks.replicated_filesystem import filesystem_id
 from quorate.services.parts import ServiceDesign, Volume
 from quorate.site import DEFAULT_FILE, Site
+from quorate.site.locks import only_one
 
 START_LIMIT = 300.0
 """Seconds for the service to start. After a crash, MariaDB first replays its log."""

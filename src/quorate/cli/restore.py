@@ -24,11 +24,11 @@ from quorate.backup.site import alone, choose, key_of, open_site
 from quorate.backup.targets import Target
 from quorate.cli import moment
 from quorate.cli.backup_site import From, Name, Yes, mention_lost
-from quorate.cli.converge import only_one
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile
 from quorate.errors import InputError
 from quorate.site import DEFAULT_FILE
+from quorate.site.locks import only_one
 
 LATEST = "latest"
 """The value of `--at` for everything that was copied from lost hosts."""

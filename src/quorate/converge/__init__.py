@@ -8,6 +8,8 @@ last one was interrupted.
 
 apply          runs the steps that are due, phase by phase
 plan           the steps of a design, and those that are due
+changed_lines  the lines that the steps would change in files, without secrets
+consequences   the effects of the steps on clients
 sizes          the size of the controllers, for the number of API processes
 obstacles      checks the hosts for problems that an operator must solve first
 requirements   all such problems of all hosts, in one report

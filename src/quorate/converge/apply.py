@@ -94,6 +94,8 @@ class Plan:
     planned: list[Planned]
     notices: list[str]
     """Changes that would be left to an operator, each a sentence."""
+    view: View = field(default_factory=dict)
+    """The hosts after their files have been written."""
 
 
 class Converging:
@@ -147,7 +149,7 @@ class Converging:
         view = await self.inspect()
         self._refuse_obstacles(view)
         planned, written = plan.foreseen(self.steps, view)
-        return Plan(planned, self._notices(written))
+        return Plan(planned, self._notices(written), written)
 
     async def notices(self) -> list[str]:
         """The changes that are left to an operator, according to a new inspection. Raises HostError."""

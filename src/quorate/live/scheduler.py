@@ -1,4 +1,4 @@
-"""Predicts the reaction of a running cluster to a failure. Its own scheduler calculates it on one of the nodes."""
+"""Predicts the reaction of a running cluster to a failure or a change, with its own scheduler on one of the nodes."""
 
 from collections.abc import Collection
 
@@ -13,10 +13,10 @@ SCRIPT = """\
 graph=$(mktemp)
 trap 'rm -f "$graph"' EXIT
 trap 'exit 1' HUP INT TERM
-crm_simulate --live-check --simulate "$@" --save-graph "$graph" >/dev/null
+crm_simulate --simulate "$@" --save-graph "$graph" >/dev/null
 cat "$graph"
 """
-"""Runs on a copy of the live configuration and changes nothing (crm_simulate(8))."""
+"""Runs on a copy of the configuration and changes nothing (crm_simulate(8))."""
 
 
 async def predict_recovery(
@@ -33,7 +33,18 @@ async def predict_recovery(
         HostError: the node can't be reached, or `crm_simulate` gave no result.
     """
     options = [*(f"--node-fail={node}" for node in lost), *(f"--op-inject={each}" for each in failed)]
-    result = await host.run("sh", "-euc", SCRIPT, "sh", *options)
+    return await _simulate(host, "--live-check", *options)
+
+
+async def predict_change(host: Host, old: etree._Element, new: etree._Element) -> list[RecoveryStep]:
+    """The actions that a new CIB would cause, without those that are due anyway. Raises HostError."""
+    before, after = [await _simulate(host, "--xml-pipe", cib=etree.tostring(each)) for each in (old, new)]
+    due = set(map(str, before))
+    return [step for step in after if str(step) not in due]
+
+
+async def _simulate(host: Host, *options: str, cib: bytes = b"") -> tuple[RecoveryStep, ...]:
+    result = await host.run("sh", "-euc", SCRIPT, "sh", *options, input=cib)
     try:
         return recovery_steps(etree.fromstring(result.stdout.encode()))
     except (etree.XMLSyntaxError, Unusual) as error:

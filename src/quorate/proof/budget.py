@@ -260,20 +260,25 @@ def _delay(pacemaker: Pacemaker) -> tuple[float, float]:
     return max([always, *expected]), max([always, *least, *most])
 
 
+def duration(action: str, agent: str, *, is_address: bool = False) -> tuple[float, str]:
+    """The usual seconds of a `start`, `stop`, `promote` or `demote`, and the source of the figure."""
+    if action in ("stop", "demote"):
+        known = _DEMOTE if action == "demote" else _UNMOUNT | dict.fromkeys(_SERVERS, MARIADB_STOPS)
+        return (known[agent], SWITCHES) if agent in known else (STOP, ASSUMED)
+    if agent in (known := _PROMOTE if action == "promote" else _MOUNT):
+        return known[agent], DRILLS
+    return (START, ASSUMED) if action == "promote" else _STARTS.get(agent, (ADDRESS if is_address else START, ASSUMED))
+
+
 def _starting(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     """The resources that start one after the other."""
     addresses = {primitive.id for primitive, _ in floating(pacemaker)}
     for id_ in _waited_for(pacemaker, service):
-        agent = pacemaker.primitives[id_].agent
-        clone = pacemaker.clone_of(id_)
-        if clone and clone.promotable:
-            figure = (_PROMOTE[agent], DRILLS) if agent in _PROMOTE else (START, ASSUMED)
-            yield Stage(f"promotion of {id_}", *figure, limit=_limit(pacemaker, id_, "promote"))
-        elif agent in _MOUNT:
-            yield Stage(f"mount of {id_}", _MOUNT[agent], DRILLS, _limit(pacemaker, id_, "start"))
-        else:
-            figure = _STARTS.get(agent, (ADDRESS if id_ in addresses else START, ASSUMED))
-            yield Stage(f"start of {id_}", *figure, limit=_limit(pacemaker, id_, "start"))
+        agent, clone = pacemaker.primitives[id_].agent, pacemaker.clone_of(id_)
+        action = "promote" if clone and clone.promotable else "start"
+        name = "promotion" if action == "promote" else "mount" if agent in _MOUNT else action
+        figure = duration(action, agent, is_address=id_ in addresses)
+        yield Stage(f"{name} of {id_}", *figure, limit=_limit(pacemaker, id_, action))
 
 
 def _link(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
@@ -305,16 +310,10 @@ def _disk(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
 def _stopping(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     """The resources that stop one after the other on a running node."""
     for id_ in reversed(_waited_for(pacemaker, service)):
-        agent = pacemaker.primitives[id_].agent
-        clone = pacemaker.clone_of(id_)
-        if clone and clone.promotable:
-            figure = (_DEMOTE[agent], SWITCHES) if agent in _DEMOTE else (STOP, ASSUMED)
-            yield Stage(f"demotion of {id_}", *figure, limit=_limit(pacemaker, id_, "demote"))
-        elif agent in _UNMOUNT:
-            yield Stage(f"unmount of {id_}", _UNMOUNT[agent], SWITCHES, _limit(pacemaker, id_, "stop"))
-        else:
-            figure = (MARIADB_STOPS, SWITCHES) if agent in _SERVERS else (STOP, ASSUMED)
-            yield Stage(f"stop of {id_}", *figure, limit=_limit(pacemaker, id_, "stop"))
+        agent, clone = pacemaker.primitives[id_].agent, pacemaker.clone_of(id_)
+        action = "demote" if clone and clone.promotable else "stop"
+        name = "demotion" if action == "demote" else "unmount" if agent in _UNMOUNT else action
+        yield Stage(f"{name} of {id_}", *duration(action, agent), limit=_limit(pacemaker, id_, action))
 
 
 def _ruled(pacemaker: Pacemaker) -> set[str]:

@@ -8,7 +8,7 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import obstacles, plan, steps
+from quorate.converge import consequences, obstacles, plan, steps
 from quorate.design import cib as design_cib
 from quorate.design import work_out
 from quorate.design.model import Design
@@ -325,3 +325,13 @@ def test_a_volume_of_images_that_is_mounted_nowhere(elsewhere: str, count: int) 
     assert [each.host for each in found] == ["ctl2"] * count
     assert all(each.todo.endswith("crm_resource --cleanup --resource image-filesystem") for each in found)
     assert image.MOUNT in plan.requests(CLUSTER, STEPS)["ctl1"].mountpoints
+
+
+def test_a_new_password_is_announced_as_an_outage() -> None:
+    def stopped(*views):
+        found = [(each.step, view) for view in views for each in plan.differing(STEPS, view)]
+        effects = (each for step, view in found for each in asyncio.run(consequences.of_step(step, DESIGN, view, None)))
+        return [each.service for each in effects if each.kind == "stop"]
+
+    assert stopped(with_sql(accounts={"keystone": (PLUGIN, password_hash(b"other"))})) == ["identity"]
+    assert stopped(*(with_logins(host, glance=False) for host in DESIGN.hosts)) == ["image"]

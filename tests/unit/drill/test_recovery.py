@@ -226,7 +226,7 @@ class Node:
     def __init__(self, cib: Path, temporary: Path) -> None:
         self.environment = {"PATH": os.environ["PATH"], "CIB_file": str(cib), "TMPDIR": str(temporary)}
 
-    async def run(self, *argv: str) -> Any:
+    async def run(self, *argv: str, **_: object) -> Any:
         process = await asyncio.create_subprocess_exec(*argv, stdout=asyncio.subprocess.PIPE, env=self.environment)
         out, _ = await process.communicate()
         if process.returncode:

@@ -232,6 +232,10 @@ class CreateSchemas:
         found = [f"{schema.name} {why}" for schema in self.schemas if (why := self._differs(schema, sql))]
         return "; ".join(found) or None
 
+    def changes_password(self, schema: Schema, sql: SqlState) -> bool:
+        """Whether an existing account gets another password."""
+        return sql.accounts.get(schema.name) not in (None, (PLUGIN, password_hash(self.passwords[schema.name])))
+
     def _differs(self, schema: Schema, sql: SqlState) -> str | None:
         if schema.name not in sql.databases:
             return "is missing"
@@ -239,7 +243,7 @@ class CreateSchemas:
             return "is set aside"
         if schema.name not in sql.accounts:
             return "has no account"
-        if sql.accounts[schema.name] != (PLUGIN, password_hash(self.passwords[schema.name])):
+        if self.changes_password(schema, sql):
             return "has an account with a different password"
         return None if (schema.name, schema.name) in sql.grants else "can't be used by its account"
 

@@ -103,6 +103,10 @@ class Register:
         """The host on which an account's password is tested. `admin` is usually tested on the first."""
         return self.candidates[(self.accounts.index(account) + 1) % len(self.candidates)]
 
+    def changes_password(self, account: Account, sql: SqlState, view: View) -> bool:
+        """Whether an existing account gets another password."""
+        return _has_roles(account, sql) and self.logins[account.name].is_refused(view[self._tested_on(account)])
+
     def _is_complete(self, account: Account, sql: SqlState | None, view: View) -> bool:
         login = self.logins[account.name]
         refused = login.is_refused(view[self._tested_on(account)])
@@ -117,7 +121,7 @@ class Register:
         missing = [*endpoints, *accounts]
         why = [f"not registered: {', '.join(missing)}"] if missing else []
         for each in self.accounts:
-            if _has_roles(each, sql) and self.logins[each.name].is_refused(view[self._tested_on(each)]):
+            if self.changes_password(each, sql, view):
                 why.append(f"account {each.name} has a different password")
             why += [f"account {each.name} doesn't need the role {role}" for role in _excess(each, sql)]
         return "; ".join(why) or None
@@ -186,13 +190,13 @@ def register(
     accounts: tuple[Account, ...],
     candidates: tuple[str, ...],
     secret: Callable[[str], bytes],
-    region: str = REGION,
+    region: str,
 ) -> Register:
     """The step with its passwords. No other place reads these secrets."""
     logins = {each.name: Login("identity", each.name, secret(each.secret).decode(), each.domain) for each in accounts}
     return Register(endpoints, accounts, candidates, secret(ADMIN_SECRET), logins, region)
 
 
-def bootstrap(host: str, schema: Schema, secret: Callable[[str], bytes], region: str = REGION) -> BootstrapIdentity:
+def bootstrap(host: str, schema: Schema, secret: Callable[[str], bytes], region: str) -> BootstrapIdentity:
     """The step with its password. No other place reads this secret."""
     return BootstrapIdentity(host, schema, Login("identity", ADMIN, secret(ADMIN_SECRET).decode()), region)

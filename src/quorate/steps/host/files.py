@@ -22,6 +22,7 @@ from quorate.steps import marks
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.step import Change, Phase, Planned, Step, View
 
+DIFFERENT = "different content"
 DRBD_FOLDER = "/etc/drbd.d/"
 OWN_FILES = node.program("tasks/own_files")
 TESTED = "/run/quorate-mariadb.cnf"
@@ -71,7 +72,7 @@ class WriteFile:
         if found is None:
             return "missing"
         if found.sha256 != hashlib.sha256(self.wanted(view)).hexdigest():
-            return "different content"
+            return DIFFERENT
         if (found.mode, found.owner, found.group) != (self.mode, self.owner, self.group):
             wanted = f"{self.owner}:{self.group} {self.mode:04o}"
             return f"{found.owner}:{found.group} {found.mode:04o} instead of {wanted}"

@@ -188,11 +188,16 @@ class Configure:
 
     def differs(self, view: View) -> str | None:
         """The ids of the elements to add, change and remove."""
+        both = self.before_and_after(view)
+        return changes(*both) if both else "there is no cluster yet"
+
+    def before_and_after(self, view: View) -> tuple[Element, Element] | None:
+        """The two CIBs; None without a running cluster."""
         status = pacemaker.quorate_status(view)
         if status is None or status.cib is None:
-            return "there is no cluster yet"
+            return None
         current = with_successors(status.cib, self.design)  # `ExchangeAgents` comes first
-        return changes(current, cib.merge(current, self._design(view)))
+        return current, cib.merge(current, self._design(view))
 
     def _design(self, view: View) -> Design:
         return staging.staged(self.design, view)
