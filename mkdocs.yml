@@ -13,6 +13,8 @@ nav:
   - Tutorial: [first-cloud.md, real-hosts.md]
   - Tasks:
       - status.md
+      - monitoring.md
+      - alerts.md
       - change.md
       - endpoints.md
       - fencing.md

@@ -88,6 +88,7 @@ MOVED = {
     "drill.sequences.chance": "drill.sequences.random_faults",
     "drill.sequences.sequencing": "drill.sequences.series",
     "drill.targets": "drill.faults.targets",
+    "drill.tools.standby": "operations.standby",
     "drill.waiting": "hosts.waiting",
     "drill.wiring": "drill.faults.wiring",
     "lab.stranger": "lab.duplicate_address",
@@ -234,7 +235,9 @@ MOVED = {
 }
 """Modules with a new path."""
 SPLIT = {
+    "drill.judgement.replicas": "operations.switching",
     "cli.backup_site": "backup.site",
+    "cli.drill_sequences": "cli.moment",
     "cli.site": "site",
     "cluster.defaults": "cluster.bmc",
     "cluster.document": "cluster.syntax",

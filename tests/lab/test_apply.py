@@ -163,7 +163,7 @@ def test_during_standby_apply_ends_and_status_names_one_cause(site: Site) -> Non
         [cause] = applied["maintenance"]
         assert f"{other} is in standby" in cause
         assert site.json("status", status=1)["missing"] == [cause]
-        site.on("ctl3", *cause.rpartition(": ")[2].split())
+        site.quorate(*cause.rpartition(": quorate ")[2].split())
         site.await_ready()
     finally:
         site.on("ctl3", "crm_standby", "--node", other, "--delete")

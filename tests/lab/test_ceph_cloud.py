@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -162,3 +163,20 @@ def test_nova_notices_a_killed_qemu(reference: Site) -> None:
     await_that(lambda: first(reference)["status"] == "SHUTOFF", "the state SHUTOFF", 60)
     openstack(reference, "server", "start", "first")
     await_that(lambda: first(reference)["status"] == "ACTIVE", "the start")
+
+
+@pytest.mark.long
+def test_routine_work_on_a_cloud(reference: Site) -> None:
+    for node in ("cmp1", "cmp2"):
+        reference.on(node, "sh", "-c", "echo 'debug = true' >> /etc/nova/nova.conf")
+    planned = reference.quorate("plan").stdout
+    assert "- debug = true" in planned
+    assert re.search("nova-compute.service +rolling restart", planned)
+    assert [each["host"] for each in reference.json("apply")["steps"]] == ["cmp1", "cmp1", "cmp2", "cmp2"]
+    before = reference.json("status")["active"]["identity"]
+    assert re.search("placement +switch-over", reference.quorate("move", "identity", "--yes").stdout)
+    assert reference.json("status")["active"]["identity"] != before
+    assert re.search("placement +rolling restart", reference.quorate("restart", "placement", "--yes").stdout)
+    lines = reference.json("logs", "compute", "--request", "to spawn the instance")
+    request = re.search(r"req-[-0-9a-f]{36}", lines[-1]["message"])[0]
+    assert {each["host"][:3] for each in reference.json("logs", "--request", request)} == {"ctl", "cmp"}

@@ -58,7 +58,7 @@ def test_a_changed_password_reaches_database_and_service_and_a_changed_my_cnf_wa
     again = openstack.json("apply")
     assert (again["changed"], again["notices"]) == (False, [notice])
 
-    openstack.on(database, *notice.rpartition(": ")[2].split())
+    openstack.quorate(*notice.rpartition(": quorate ")[2].split(), "--yes")
     assert openstack.json("apply")["notices"] == []
     for node in NODES:
         assert openstack.on(node, "grep", "-c", password, "/etc/keystone/keystone.conf").strip() == "1"

@@ -15,6 +15,11 @@ check_why          `check --why`: where a resource runs, or why it is stopped
 explain            `explain`: what docs/findings.md says about a finding
 examples           `examples`: write example cluster files
 converge           `plan` and `apply`: show and make the changes that the cluster file requires
+plan_output        the result of `plan` as text and JSON
+routine            `maintain`, `move` and `restart`
+effects            the effects of a change on clients
+logs               `logs`: the merged journals
+monitoring         `serve` and `monitoring`: the live page, and files for Prometheus and Grafana
 status             `status`: the current state of the cluster
 verify             `verify`: run OpenStack's own tests against the cloud
 recover            `recover`: continue a service with one of two different copies of its data
@@ -36,7 +41,8 @@ backup             `backup`: protect the cloud's data against deletion and destr
 restore            `restore`: replace databases or tables by those of a backup
 backup_site        what these two share: options and texts
 backup_extract     `backup extract`: the cluster file and state folder, on a new machine
-moment             a moment in the past, as people write it
+moment             moments and durations, as people write them
+terminal           text from the hosts, made safe for a terminal
 drill_backups      backups for the drill of an accidental deletion
 drill_rebuilding   new nodes and their data, for the drill of a total loss
 site               the options `--file` and `--output`

@@ -9,7 +9,7 @@ from typing import Annotated, Any
 import typer
 from rich.console import Console
 
-from quorate.cli import drill_options, drill_sequences, drill_table
+from quorate.cli import drill_options, drill_sequences, drill_table, moment
 from quorate.cli.drill_options import ANY_WORK, DEFAULTS, Options
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
@@ -134,7 +134,7 @@ def drill(
         )
     if shrink and not replay:
         raise InputError("`--shrink` needs a series that failed", todo="name its folder: `--replay FOLDER --shrink`")
-    seconds = drill_sequences.seconds(span)
+    seconds = moment.seconds(span)
     past = drill_sequences.read(replay) if replay else None
     if fault and fault not in FAULTS:
         raise InputError(

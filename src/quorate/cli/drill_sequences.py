@@ -15,7 +15,7 @@ from quorate.cli import converge, drill_options, drill_table
 from quorate.cli.drill_options import ANY_WORK, Options
 from quorate.cli.progress import progress
 from quorate.cli.site import Format
-from quorate.cluster import units, writing
+from quorate.cluster import writing
 from quorate.drill import report
 from quorate.drill.faults import FAULTS, overlap
 from quorate.drill.run.saved import DrillStep
@@ -29,17 +29,6 @@ from quorate.progress import Progress, Silent
 from quorate.site import Site
 
 SEEDS = 1_000_000
-
-
-def seconds(span: str) -> float:
-    """Parses `--for`: `30m`, `90s`, `2h`. Raises InputError."""
-    try:
-        found = units.duration(span + "in" if span.endswith("m") else span).total_seconds()
-    except ValueError:
-        found = 0.0
-    if found <= 0:
-        raise InputError(f"`{span}` isn't a valid duration", where=f"--for {span}", todo="write it as 90s, 30m or 2h")
-    return found
 
 
 def read(folder: Path) -> SavedSeries:

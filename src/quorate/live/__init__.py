@@ -12,7 +12,10 @@ brokers      RabbitMQ's brokers that lack data, accept no clients, or form separ
 ovn          OVN's servers that wait for others, and chassis without a connection
 backups      scheduled backups that are missing, old or have failed
 settling     waiting until the cluster is ready again after a fault or a change
-scheduler    the reaction to a failure, predicted by the cluster's own scheduler
+effects      what clients notice of a planned change
+journal      the merged journals of many hosts
+reserves     file systems that fill up, and certificates that expire
+scheduler    the reaction to a failure or a change, predicted by the cluster's own scheduler
 survey       the configuration of any running cluster, for `quorate check --live`
 """
 

@@ -201,11 +201,9 @@ def _node(name: str, answer: HostState | HostError | None, status: ClusterStatus
 
 
 def _standby(status: ClusterStatus) -> Iterator[str]:
-    """`crm_standby --delete` ends a standby of any lifetime. `crm_attribute` would have to name the right one."""
     for name, member in status.members.items():
         if member.standby:
-            command = f"crm_standby --node {name} --delete"
-            yield f"{name} is in standby and runs no services; to end that, run on any node: {command}"
+            yield f"{name} is in standby and runs no services; to end that, run: quorate maintain {name} --end"
 
 
 def _maintenance(status: ClusterStatus) -> Iterator[str]:

@@ -4,6 +4,9 @@
 
 moving           a replica that moves to another host
 to_galera        the database, from a volume into a Galera cluster
+routine          `maintain`, `move` and `restart`, with their checks and effects
+standby          the standby of a node
+switching        the switch-over of a service
 rotation         the rotation of Identity's keys
 recovery         an operator's choice between two copies of a volume
 ovn_recovery     OVN's databases, after they have lost their majority for good

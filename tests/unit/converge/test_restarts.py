@@ -15,8 +15,9 @@ from quorate.design.firewall import RULES, UNIT
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import CommandFailed
-from quorate.hosts.facts import CommandOutput, HostState, UnitState
+from quorate.hosts.facts import CommandOutput, FileState, HostState, UnitState
 from quorate.steps.pacemaker import managed, restarts
+from quorate.steps.pacemaker.managed import unread_files
 from quorate.steps.step import Phase
 
 from .api_services import BEGUN, CLUSTER, DESIGN, FILE, LATER, STEPS, due, secret, settled, with_file
@@ -168,7 +169,7 @@ def test_a_single_resource_is_not_restarted() -> None:
     assert due(view) == []
     [notice] = restarts.notices(DESIGN, view)
     assert "mariadb.service on ctl1" in notice
-    assert "crm_resource --restart --resource database-mariadb" in notice
+    assert "quorate restart database" in notice
 
 
 def at_old_address(
@@ -264,7 +265,7 @@ def test_the_active_glance_is_not_restarted(path: str, restarted: str) -> None:
     assert f"restart image-api-clone, one host at a time (its files have changed on {restarted})" in line
     announced = ["Clients can't reach image-api for the time of one restart: its file with passwords changes."]
     assert restarts.outages(DESIGN, view) == (announced if "ctl1" in restarted else [])
-    command = "crm_resource --restart --resource image-api-clone --node ctl1"
+    command = "quorate restart image"
     assert [notice.rpartition(": ")[2] for notice in restarts.notices(DESIGN, view)] == [command] * (
         "," not in restarted
     )
@@ -306,3 +307,10 @@ def test_units_of_systemd_are_restarted_and_not_reloaded() -> None:
     view = with_file("ctl1", RULES, LATER)
     asyncio.run(step.do(hosts, view, lambda _line: None))  # type: ignore[arg-type]
     assert hosts.ran[1:] == [(("systemctl", "restart", "--", UNIT), None)]
+
+
+@pytest.mark.parametrize(("written", "unread"), [(1.0, []), (3.0, ["file"])])
+def test_a_unit_that_still_starts_may_have_read_the_old_file(written: float, unread: list[str]) -> None:
+    unit = UnitState("loaded", "disabled", "activating", False, started=2.0)
+    state = HostState("ctl3", units={"unit": unit}, files={"file": FileState("", 0o644, "root", "root", written)})
+    assert unread_files("unit", ("file",), state) == unread

@@ -7,9 +7,9 @@ import pytest
 
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
-from quorate.drill.judgement import replicas
 from quorate.errors import HostError
 from quorate.hosts import Hosts
+from quorate.operations import switching
 
 
 class Nodes(Hosts):
@@ -40,5 +40,5 @@ class Node:
 def test_any_node_can_remove_the_constraint(cluster: Cluster) -> None:
     nodes = Nodes()
     with pytest.raises(HostError, match="the connection was lost"):
-        asyncio.run(replicas.switch_over(nodes, work_out(cluster), "database", "ctl2"))
+        asyncio.run(switching.switch_over(nodes, work_out(cluster), "database", "ctl2"))
     assert nodes.asked == ["ctl2 --move", "ctl1 --clear"]

@@ -266,7 +266,7 @@ def test_both_sides_of_a_lost_connection_are_one_fault(design: Design) -> None:
 @pytest.mark.parametrize(
     ("name", "cause"),
     [
-        ("standby", "ctl2 is in standby and runs no services; to end that, run on any node: crm_standby --node ctl2"),
+        ("standby", "ctl2 is in standby and runs no services; to end that, run: quorate maintain ctl2 --end"),
         ("maintenance", "ctl1 is in maintenance: Pacemaker doesn't start, stop or recover anything there; to end that"),
         ("disabled", "database-volume is disabled (target-role=Stopped); `quorate apply` enables it again."),
         ("volume-down", "database isn't active on ctl2."),

@@ -13,6 +13,7 @@ from quorate.drill.judgement.replicas import Verify
 from quorate.drill.spec import Drill, active_host
 from quorate.errors import HostError
 from quorate.live.settling import settle
+from quorate.operations import switching
 from quorate.progress import Progress
 
 SETTLE_LIMIT = 10.0
@@ -95,7 +96,7 @@ async def check(
 
     async def switch_over(name: str, to: str) -> None:
         with progress.phase(f"Planned switch-over of {name} to {to}") as say:
-            await replicas.switch_over(drill.hosts, drill.design, name, to)
+            await switching.switch_over(drill.hosts, drill.design, name, to)
             settled = await settle(drill.hosts, drill.design, say, SWITCH_OVER_LIMIT)
             failures.extend(settled.failures)
             if not settled.ready:

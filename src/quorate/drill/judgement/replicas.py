@@ -1,19 +1,15 @@
-"""Both replicas of a volume: the planned switch-over to the other one, and DRBD's comparison of the disks."""
+"""Both replicas of a volume: DRBD's comparison of the disks."""
 
-import contextlib
 import re
 import time
-from collections.abc import Sequence
 from dataclasses import dataclass
 
-from quorate import live
 from quorate.design.model import Design
-from quorate.errors import HostError, QuorateError
-from quorate.hosts import Host, Hosts
+from quorate.errors import QuorateError
+from quorate.hosts import Host
 from quorate.hosts.waiting import until
 from quorate.services.parts import Clone, Volume
 
-SWITCH_OVER_SECONDS = 120
 VERIFY_SECONDS = 1800
 
 
@@ -25,43 +21,6 @@ class Verify:
     out_of_sync: int
     """KiB that differ."""
     seconds: float
-
-
-async def switch_over(hosts: Hosts, design: Design, service: str, to: str) -> None:
-    """Moves a service to its other node, as for maintenance, and removes the constraint that this needs.
-
-    Raises:
-        QuorateError: it was not active there in time.
-        HostError: the constraint could not be removed.
-    """
-    resource, role = _resource_to_move(design, service)
-
-    async def arrived() -> bool:
-        return (await live.read(hosts, design)).active.get(service) == to
-
-    try:
-        await (await hosts.host(to)).run("crm_resource", "--resource", resource, "--move", "--node", to, *role)
-        if not await until(arrived, SWITCH_OVER_SECONDS):
-            raise QuorateError(
-                f"{service} did not move to {to} within {SWITCH_OVER_SECONDS} s",
-                where=to,
-                todo="`quorate status` shows the reason",
-            )
-    finally:
-        await _clear(hosts, (to, *(node for node in design.hosts if node != to)), resource)
-
-
-async def _clear(hosts: Hosts, nodes: Sequence[str], resource: str) -> None:
-    """Removes the constraint of a move on the first node that can do it. Raises HostError if none can."""
-    for node in nodes:
-        with contextlib.suppress(HostError):
-            await (await hosts.host(node)).run("crm_resource", "--resource", resource, "--clear")
-            return
-    raise HostError(
-        f"the constraint that moved {resource} could not be removed on any node",
-        means=f"It keeps {resource} on its current node for as long as that node is a member.",
-        todo=f"Once a node answers, run this there: crm_resource --resource {resource} --clear",
-    )
 
 
 async def verify(host: Host, volume: Volume) -> Verify:
@@ -89,15 +48,6 @@ def movable(design: Design, service: str) -> bool:
     """Whether a service can be switched over: it is active on one node, and not on all of them as a clone."""
     cloned = {resource.primitive.id for resource in design.resources if isinstance(resource, Clone)}
     return service in design.services and design.services[service].active_resource not in cloned
-
-
-def _resource_to_move(design: Design, service: str) -> tuple[str, tuple[str, ...]]:
-    """The service's promotable clone, which the other resources follow; otherwise the resource that clients use."""
-    own = design.services[service]
-    for resource in design.resources:
-        if isinstance(resource, Clone) and resource.id in own.resources and resource.meta.get("promotable") == "true":
-            return resource.id, ("--promoted",)
-    return own.active_resource, ()
 
 
 async def _connection(host: Host, volume: Volume) -> dict[str, str]:

@@ -15,12 +15,12 @@ from quorate.drill.faults import Fault
 from quorate.drill.faults.overlap import STATE_TRANSFER
 from quorate.drill.faults.targets import Target
 from quorate.drill.spec import Drill
-from quorate.drill.tools import standby
 from quorate.drill.work import KINDS
 from quorate.drill.work.work import Work
 from quorate.errors import QuorateError
 from quorate.hosts.waiting import until
 from quorate.live.state import State
+from quorate.operations import standby
 from quorate.progress import Progress
 from quorate.services.database import mariadb
 

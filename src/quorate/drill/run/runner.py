@@ -29,6 +29,7 @@ from quorate.drill.spec import Drill, DrillStopped, Interrupted
 from quorate.errors import QuorateError
 from quorate.hosts.waiting import until
 from quorate.live.settling import settle
+from quorate.operations import switching
 from quorate.progress import Progress
 
 SETTLE_LIMIT = 10.0
@@ -116,7 +117,7 @@ async def _change_node(drill: Drill, last: Verdict, progress: Progress) -> None:
     service = drill.design.services[aim.service]
     to = next(host for host in service.hosts if host != state.active[service.name])
     with progress.phase(f"Planned switch-over to {to}, to repeat the drill on another node") as say:
-        await replicas.switch_over(drill.hosts, drill.design, service.name, to)
+        await switching.switch_over(drill.hosts, drill.design, service.name, to)
         await settle(drill.hosts, drill.design, say, drill.patience)
 
 

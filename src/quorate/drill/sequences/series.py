@@ -24,6 +24,7 @@ from quorate.drill.sequences.campaign import SETTLE_LIMIT, Attempt
 from quorate.drill.spec import Drill, DrillStopped, new_folder
 from quorate.errors import QuorateError
 from quorate.live.settling import settle
+from quorate.operations import switching
 from quorate.progress import Progress, Say
 
 NAME = "sequence.json"
@@ -184,5 +185,5 @@ async def _move_services(drill: Drill, serving: Mapping[str, str | None], say: S
             continue
         if (await live.read(drill.hosts, drill.design)).active.get(service) != node:
             say(f"moving {service} to {node}, where it was active in the saved drill")
-            await replicas.switch_over(drill.hosts, drill.design, service, node)
+            await switching.switch_over(drill.hosts, drill.design, service, node)
             await settle(drill.hosts, drill.design, say, SETTLE_LIMIT)

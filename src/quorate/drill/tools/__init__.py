@@ -4,6 +4,5 @@ commands     programs and timers on the nodes
 processes    signals to the processes of systemd units
 packages     the maintainer scripts of the installed packages
 membership   waiting for a node or for the cluster
-standby      a standby that outlasts a restart of its node
 own_commands Quorate's commands in processes of their own
 """

@@ -1,9 +1,9 @@
 """A node gets a copy of all data: Galera's SST, or a full resync of DRBD. Until the end, its data is unusable."""
 
 from quorate.drill.judgement.replicas import parse_proc_drbd
-from quorate.drill.tools import standby
 from quorate.drill.work.work import Work
 from quorate.node.galera import start as galera_start
+from quorate.operations import standby
 from quorate.services.database import galera
 
 

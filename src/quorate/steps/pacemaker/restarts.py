@@ -8,7 +8,7 @@ single resources         not restarted, because that is an outage. `notices` has
 """
 
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -145,10 +145,20 @@ class RestartManaged:
         """Pacemaker restarts the instances: a ban stops one, and removing the ban starts it again. Each step is waited
         for.
         """
-        resource = self.managed.resource
-        for name in self._leftover_bans(view):
+        await self.clear_bans(hosts, view)
+        await self.restart(hosts, self._due(view), say)
+
+    async def clear_bans(self, hosts: Hosts, view: View) -> bool:
+        """Removes the bans of an interrupted restart. Returns whether there were any."""
+        names, resource = self._leftover_bans(view), self.managed.resource
+        for name in names:
             await (await hosts.host(name)).run("crm_resource", "--clear", "--resource", resource, "--node", name)
-        for name in self._due(view):
+        return bool(names)
+
+    async def restart(self, hosts: Hosts, names: Iterable[str], say: Say) -> None:
+        """Restarts the instances on these hosts. Raises Refused before an outage, and HostError."""
+        resource = self.managed.resource
+        for name in names:
             host = await hosts.host(name)
             at = ("--resource", resource, "--node", name)
             await wait_until_idle(host, RESTART_TIMEOUT)
@@ -157,7 +167,7 @@ class RestartManaged:
                 raise Refused(
                     f"{resource} runs on no other host, so a restart would be an outage",
                     where=name,
-                    todo="`quorate status` shows why. Start it on another host, then run `quorate apply` again.",
+                    todo="`quorate status` shows why. Start it on another host, then repeat the command.",
                 )
             await host.run("crm_resource", "--ban", *at, "--lifetime", STOPPED_WITHIN)
             await wait_until_idle(host, RESTART_TIMEOUT)
@@ -191,7 +201,7 @@ class RestartManaged:
             if patience.is_over:
                 raise HostError(
                     f"{self.managed.resource} has no current data on {lacking}, so no other instance was restarted",
-                    todo="`quorate status` shows the reason. Run `quorate apply` again afterwards.",
+                    todo="`quorate status` shows the reason. Repeat the command afterwards.",
                 )
             if lacking != shown:
                 say(f"waiting for current data on {lacking}")
@@ -209,7 +219,7 @@ class RestartManaged:
             raise HostError(
                 f"{self.managed.resource} can't be restarted: Pacemaker has no quorum on this node",
                 where=name,
-                todo="`quorate status` shows the reason. Run `quorate apply` again when the node has quorum.",
+                todo="`quorate status` shows the reason. Repeat the command when the node has quorum.",
             )
         return status.active_on(self.managed.primitive)
 
@@ -298,6 +308,7 @@ def _capital(clause: str) -> str:
 def notices(design: Design, view: View) -> list[str]:
     """The restarts that `apply` leaves to an operator or to a later run, each a sentence."""
     found = []
+    owners = {resource: name for name, service in design.services.items() for resource in service.resources}
     plain = {(server.host, server.unit) for server in balancing.transition(design).plain(view).values()}
     for each in managed(design):
         if each.unit in RELOADED:
@@ -310,8 +321,7 @@ def notices(design: Design, view: View) -> list[str]:
         ]
         found += [
             f"{each.unit} on {host} reads its new settings only when it restarts. That is an outage of the service, so "
-            f"choose the time and run on any node: crm_resource --restart --resource {each.resource}"
-            + (f" --node {host}" if each.is_cloned else "")
+            f"choose the time and run: quorate restart {owners[each.resource]}"
             + (WITHOUT_TLS if (host, each.unit) in plain else "")
             for host in each.outage_hosts(view)
             if host not in postponed

@@ -10,9 +10,9 @@ from quorate.hosts.idle import wait_until_idle
 STOP_LIMIT = 300.0
 
 
-async def begin(hosts: Hosts, node: str) -> None:
-    """Returns when the node has stopped its resources. Raises HostError."""
-    host = await hosts.host(node)
+async def begin(hosts: Hosts, node: str, through: str | None = None) -> None:
+    """Returns when the node has stopped its resources. `through` runs the commands. Raises HostError."""
+    host = await hosts.host(through or node)
     await host.run("crm_standby", "--node", node, "--update", "on")
     await wait_until_idle(host, STOP_LIMIT)
 

@@ -1,0 +1,135 @@
+"""Routine work and monitoring, while a client writes."""
+
+import contextlib
+import json
+import re
+import shutil
+import subprocess
+
+import httpx
+import pytest
+
+from tests.programs import need
+
+from .conftest import QUORATE, Site, await_that, lab
+from .writing import create_table, rows, writing
+
+GET = "import sys, httpx; print(httpx.get(sys.argv[1], params={'query': sys.argv[2]}, trust_env=False).text)"
+
+
+@pytest.fixture(scope="module", params=["galera", pytest.param("drbd", marks=pytest.mark.long)])
+def office(request, tmp_path_factory):
+    example = tmp_path_factory.mktemp("office") / "example.yaml"
+    services = f"services:\n  database:\n    replicated_by: {request.param}\n"
+    example.write_text(f"cluster: office\nnodes: [ctl1, ctl2, ctl3]\nmetrics_port: 9664\n{services}")
+    nodes = "containers" if request.param == "galera" else "kernels"
+    for site in lab(example.with_name("office.yaml"), example, "--nodes", nodes, "--boot-delay=5"):
+        site.quorate("apply")
+        yield site
+
+
+@contextlib.contextmanager
+def running(*words):
+    with subprocess.Popen([QUORATE, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+
+
+def active(site):
+    return site.json("status", status=None)["active"]["database"]
+
+
+def test_maintain_move_and_restart_lose_nothing(office):
+    first = active(office)
+    create_table(office, first)
+    with writing(office) as written:
+        assert "database  switch-over" in office.quorate("maintain", first, "--yes").stdout
+        second = active(office)
+        assert second not in (first, None)
+        assert f"{first} is in standby" in office.quorate("maintain", second, "--yes", status=1).stderr
+        assert "database  none" in office.quorate("maintain", first, "--yes").stdout
+        office.quorate("maintain", first, "--end")
+        office.quorate("move", "database", "--yes")
+        third = active(office)
+        assert third not in (second, None)
+        process = office.on(third, "pidof", "mariadbd")
+        office.quorate("restart", "database", "--yes")
+        assert office.on(third, "pidof", "mariadbd", check=False) != process
+    assert set() < set(written["acknowledged"]) <= rows(office, office.await_ready()["active"]["database"])
+
+
+def test_a_plan_has_the_lines_and_the_outage(office):
+    office.quorate("plan", "--detailed-exitcode")
+    text = office.file.read_text()
+    office.file.write_text(text.replace("  database:\n", "  database:\n    vip: 10.20.0.77\n"))
+    try:
+        steps = office.json("plan", "--detailed-exitcode", status=3)
+        assert any(re.match(r"\+ .*10.20.0.77", line) for step in steps for line in step["lines"])
+        assert any(each["effect"] == "stop" for step in steps for each in step["effects"])
+        assert "database: outage of" in office.quorate("apply", "--max-outage=1s", status=1).stderr
+        assert office.json("plan") == steps
+    finally:
+        office.file.write_text(text)
+
+
+def test_a_second_operator_is_refused(office, tmp_path):
+    other = tmp_path / office.file.name
+    shutil.copy(office.file, other)
+    other.with_suffix(".quorate").mkdir()
+    for name in ("lab", "ssh_config"):
+        (other.with_suffix(".quorate") / name).symlink_to(office.state / name)
+    with running("restart", "database", "--file", office.file) as asking:
+        assert "Effects" in asking.stdout.readline()
+        refusal = Site(other).quorate("clean", status=1).stderr
+        assert re.search(rf"locked by `quorate restart` of .* \(process {asking.pid},", refusal)
+    Site(other).quorate("clean")
+
+
+def test_logs_follow_a_request_across_hosts(office):
+    for node in ("ctl2", "ctl1", "ctl3"):
+        office.on(node, "logger", "--tag=api", "[req-1.a] \x1b[2J")
+    await_that(lambda: len(office.json("logs", "--request=req-1.a")) == 3, "three lines")
+    assert re.findall(r"(\w+) api: .* \\x1b", office.quorate("logs", "--request=req-1.a").stdout) == [
+        "ctl2",
+        "ctl1",
+        "ctl3",
+    ]
+    assert office.json("logs", "--request=req-1..") == []
+    sources = {each["source"] for each in office.json("logs", "cluster", "--since=1h")}
+    assert sources & {"pacemaker-controld", "api"} == {"pacemaker-controld"}
+
+
+def test_prometheus_and_the_page_show_a_lost_node(office, tmp_path):
+    need("prometheus")
+    office.quorate("monitoring", str(tmp_path))
+    options = (f"--config.file={tmp_path}/prometheus.yml", f"--storage.tsdb.path={tmp_path}/data")
+
+    def query(text):
+        done = subprocess.run(
+            office.python("-c", GET, "http://127.0.0.1:9090/api/v1/query", text), capture_output=True, check=False
+        )
+        return [each["metric"] for each in json.loads(done.stdout)["data"]["result"]] if done.stdout[:1] == b"{" else []
+
+    def alerts(state):  # a container has the disk of this machine
+        found = query(f'ALERTS{{alertstate=~"{state}", alertname!="QuorateFilesystemFills"}}')
+        return [(each["alertname"], each.get("member")) for each in found]
+
+    with (
+        running(
+            "lab", "run", "--file", office.file, "--", "prometheus", *options, "--web.listen-address=127.0.0.1:9090"
+        ),
+        running("serve", "--port=0", "--file", office.file) as serving,
+        httpx.Client(base_url=serving.stdout.readline().split()[1], trust_env=False) as browser,
+    ):
+        await_that(lambda: query("quorate:survives_failure == 1"), "a healthy cluster")
+        assert alerts(".*") == []
+        for panel in json.loads((tmp_path / "dashboard.json").read_text())["panels"]:
+            text = panel["targets"][0]["expr"].replace("$cluster", "office")
+            if not re.search("backup|haproxy", text):
+                assert query(text), text
+        await_that(lambda: re.search("Healthy.*database:", browser.get("/").text, re.S), "a prediction")
+        office.quorate("lab", "fail", "ctl3")
+        await_that(lambda: alerts("firing") == [("QuorateNodeLost", "ctl3")], "one alert")
+        await_that(lambda: re.search("Not ready.*lost contact with ctl3", browser.get("/").text, re.S), "the event")
