@@ -70,6 +70,8 @@ def test_a_slow_server_stays_healthy_and_a_hung_one_does_not(
         ({"waits": "ctl1 has no majority"}, True),
         ({"state": "Initialized"}, True),
         ({"state": "", "rejoins": True}, True),
+        ({"state": "", "rejoins": False}, True),
+        ({"state": "", "begins": True}, False),
         ({"state": "Synced", "primary": True}, False),
         ({"state": ""}, False),
         ({}, False),

@@ -18,6 +18,7 @@ only when it restarts. So this program ends it, and Pacemaker starts it.
 
 It also ends a server that can't regain its majority. After a graceful stop, a member can't rejoin that server,
 and waits for its position instead. A server without a majority commits nothing, so its end loses no write.
+The same holds for a server whose donors have crashed while it joined. It would ask for its transfer for ever.
 
 While no server runs, the body has what `galera.start` has noted: how recent the node's data is.
 """
@@ -133,8 +134,8 @@ def noted(path: str) -> "dict[str, Any]":
 
 
 def lacks_majority(state: "State") -> bool:
-    """Whether a server waits for the other members of its last majority, running or during its start."""
-    return state.get("state") == "Initialized" or bool(state.get("rejoins"))
+    """Whether a server needs other members: it runs without a majority, or still joins or rejoins them."""
+    return state.get("state") == "Initialized" or "rejoins" in state
 
 
 def is_stranded(others: "list[State]") -> bool:
