@@ -36,18 +36,23 @@ async def of_step(step: Step, design: Design, view: View, hosts: Hosts) -> list[
             actions = await predict_change(await hosts.host(status.host), *both)
         except HostError as error:
             return [Effect("Pacemaker's resources", Kind.STOP, UNKNOWN, f"assumed, without a prediction: {error}")]
-        return list(effects.of_actions(design, interpret(view, design), actions))
+        return [*effects.of_actions(design, interpret(view, design), actions), *_new_addresses(design, both[0])]
     return list(_known(step, design, view))
+
+
+def _new_addresses(design: Design, cib: pacemaker.Element) -> Iterator[Effect]:
+    """An address starts in a second. But listeners, certificates and clients need the new one, too."""
+    for each in (resource.primitive for resource in design.resources):
+        pair = cib.find(f"configuration/resources/primitive[@id='{each.id}']/instance_attributes/nvpair[@name='ip']")
+        if pair is not None and pair.get("value") != each.parameters.get("ip"):
+            for service in effects.users(design, each.id):
+                yield Effect(service.name, Kind.STOP, UNKNOWN, "its address changes")
 
 
 def _known(step: Step, design: Design, view: View) -> Iterator[Effect]:
     match step:
         case ReloadManaged():
-            for service in effects.users(design, step.managed.primitive):
-                if step.outage(view) and not service.servers:
-                    yield Effect(service.name, Kind.STOP, UNKNOWN, "its address changes")
-                else:
-                    yield Effect(service.name, Kind.RELOAD)
+            yield from (Effect(each.name, Kind.RELOAD) for each in effects.users(design, step.managed.primitive))
         case RestartManaged():
             yield from effects.of_restart(design, step.managed.primitive, is_rolling=not step.outage(view))
         case RestartUnreachable():  # its clients need the new address, too

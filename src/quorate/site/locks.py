@@ -76,7 +76,7 @@ def _holder(site: Site) -> lease.Holder:
         (site.folder / "apply.lock").stat(),
     )
     key = repr((machine, boot.exists() and boot.read_text(), file.st_dev, file.st_ino))
-    user = os.environ.get("SUDO_USER") or os.environ.get("USER") or os.getuid()
+    user = os.environ.get("SUDO_USER") or os.environ.get("USER") or f"uid {os.getuid()}"
     command = f"`quorate {''.join(sys.argv[1:2])}` of {user}@{machine}"
     since = f"{datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC"
     return lease.Holder(hashlib.sha256(key.encode()).hexdigest(), f"{command} (process {os.getpid()}, since {since})")

@@ -103,7 +103,11 @@ def test_the_node_with_the_only_current_copy_cannot_be_spared(hosts):
 
 @pytest.mark.parametrize(
     ("old", "new", "stopped"),
-    [(", messaging: ", "", {"messaging-broker"}), ("cluster: lab", "cluster: lab\ntoken: 3s", set())],
+    [
+        (", messaging: ", "", {"messaging-broker"}),
+        ("drbd}", "drbd, vip: 10.20.0.77}", {"database"}),
+        ("cluster: lab", "cluster: lab\ntoken: 3s", set()),
+    ],
 )
 def test_a_changed_configuration(hosts, old, new, stopped):
     design = work_out(load(FILE.replace(old, new).encode(), "lab.yaml"))
