@@ -14,6 +14,7 @@ from quorate.services import front
 from quorate.services.blocks import node_programs
 from quorate.services.database import mariadb
 
+from . import transfers
 from .conftest import EXAMPLES, Site, await_that, lab
 from .test_galera import assert_deleted_data_comes_back, evictions
 
@@ -45,6 +46,19 @@ def test_a_container_can_t_change_this_machine(galera: Site) -> None:
 
 def test_a_dropped_table_is_restored_on_all_servers(galera: Site) -> None:
     assert_deleted_data_comes_back(galera)
+
+
+@pytest.mark.long
+def test_two_servers_get_their_data_at_once(galera: Site) -> None:
+    galera.await_ready()
+    transfers.assert_two_servers_get_their_data_at_once(galera, NODES)
+
+
+@pytest.mark.long
+def test_a_stalled_transfer_is_repeated(galera: Site) -> None:
+    galera.await_ready()
+    transfers.assert_a_stalled_transfer_is_repeated(galera, NODES)
+    make_ready(galera)
 
 
 def test_a_killed_server_is_evicted_before_its_time_out(galera: Site) -> None:

@@ -155,3 +155,9 @@ def test_data_is_set_aside_whole_or_not_at_all(tmp_path: Path, monkeypatch: pyte
         assert "of free space" in galera_aside.keep(str(data), "a-9", lambda: None)
     assert not galera_aside.keep(str(data), "a-9", lambda: None)
     assert galera_aside.copies() == {"a-9": 8}
+
+
+def test_a_server_in_a_transfer_is_no_donor(tmp_path: Path) -> None:
+    assert galera_start.donors({"ctl1": RUNS, "ctl2": RUNS, "ctl3": stopped(9)}) == ["ctl2", "ctl1"]
+    donors = galera_start.donors({"ctl1": RUNS, "ctl2": {"state": "", "rejoins": False}, "ctl3": stopped(9)})
+    assert "--wsrep-sst-donor=ctl1," in galera_start.options(JOIN, str(tmp_path), "", stopped(9, donors=donors))

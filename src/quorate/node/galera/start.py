@@ -213,6 +213,14 @@ def copy_name(note: "State") -> str:
     return time.strftime("unknown-%Y%m%dT%H%M%SZ", time.gmtime(STARTED))
 
 
+def donors(nodes: "Mapping[str, State]") -> "list[str]":
+    """The servers from which this node prefers its data. The first host is the last choice: it is the usual writer.
+
+    A server in a transfer is left out. It overlooks members that join in that time, and sends them too few changes.
+    """
+    return [name for name in reversed([*nodes]) if nodes[name].get("healthy")]
+
+
 def wait(own: str, endpoints: "Mapping[str, str]", data: str, path: str, note: "dict[str, Any]") -> str:
     """Waits until this node can begin or join the cluster, and returns which of the two."""
     said = ""
@@ -232,6 +240,7 @@ def wait(own: str, endpoints: "Mapping[str, str]", data: str, path: str, note: "
             if problem := galera_aside.keep(data, copy_name(note), publish):
                 note["waits"] = f"its own data may be newer, and can't be set aside: {problem}"
         elif decision:
+            note["donors"] = donors(nodes)
             return decision
         publish()
         if not note["begins"]:
@@ -257,6 +266,8 @@ def options(decision: str, data: str, accounts: str, note: "State") -> "Iterator
         permit(f"{data}/{POSITION}")
     else:
         remove(f"{data}/{INSTALLING}")
+    if note.get("donors"):
+        yield f"--wsrep-sst-donor={','.join(note['donors'])},"  # the last comma permits others if these are lost
     if note.get("change", DAMAGED) > NEVER_STARTED and not note.get("interrupted"):
         yield f"--wsrep-start-position={note['cluster']}:{note['change']}"
 

@@ -14,7 +14,8 @@ One thread asks the server every `INTERVAL` seconds, over one connection. So man
 a server that hangs delays no answer. A killed server closes the connection, which shows at once.
 
 A server may leave its cluster and continue to run, for example after an incomplete transfer. Galera connects it again
-only when it restarts. So this program ends it, and Pacemaker starts it.
+only when it restarts. So this program ends it, and Pacemaker starts it. Galera also has no time-out for a transfer of
+missed changes. So the same happens to a server that makes no progress with them.
 
 It also ends a server that can't regain its majority. After a graceful stop, a member can't rejoin that server,
 and waits for its position instead. A server without a majority commits nothing, so its end loses no write.
@@ -54,6 +55,10 @@ LEFT_AFTER = 10
 """Seconds without a connection to the cluster after which a server needs a restart."""
 STRANDED_AFTER = 10
 """Seconds for which `is_stranded` must hold. In this time, killed members may still restore the majority."""
+STALLED_AFTER = 60
+"""Seconds without any change of `PROGRESS` after which a joining server needs a restart."""
+PROGRESS = ("wsrep_last_committed", "Innodb_buffer_pool_read_requests", "Innodb_data_reads")
+"""One change may take hours, such as a new index. But it reads pages or files all the time."""
 LEAVING = "/run/quorate-galera-leaving"
 """The resource agent creates this file while it stops the server."""
 JOINING, DONOR, SYNCED = "1", "2", "4"
@@ -61,6 +66,7 @@ JOINING, DONOR, SYNCED = "1", "2", "4"
 VARIABLES = (
     *("wsrep_cluster_status", "wsrep_cluster_size", "wsrep_connected", "wsrep_evs_state"),
     *("wsrep_local_state", "wsrep_local_state_comment", "wsrep_local_state_uuid", "wsrep_ready"),
+    *PROGRESS,
 )
 QUERY = f"SHOW GLOBAL STATUS WHERE Variable_name IN {VARIABLES}"
 
@@ -90,8 +96,13 @@ class Watch(threading.Thread):
         """Reads it until the server closes the connection. Raises TimeoutError if it hangs."""
         connection.socket.settimeout(max(ANSWER_TIMEOUT, connection.galera_seconds("gmcast.peer_timeout")))
         in_cluster, self.continues = time.monotonic(), noted(self.note).get("continues")
+        advanced = in_cluster
         while not connection.is_closed_within(INTERVAL):
-            self.found = connection.pairs(QUERY)
+            before, self.found = self.found, connection.pairs(QUERY)
+            if not stands_still(before, self.found):
+                advanced = time.monotonic()
+            elif time.monotonic() - advanced > STALLED_AFTER:
+                end(self.note, "makes no progress with its transfer", signal.SIGKILL)
             if not has_left(self.found):
                 in_cluster = time.monotonic()
             elif time.monotonic() - in_cluster > LEFT_AFTER:
@@ -122,6 +133,11 @@ def has_left(found: dict[str, str]) -> bool:
     return found["wsrep_connected"] != "ON" or "wsrep_evs_state" not in found
 
 
+def stands_still(before: dict[str, str], now: dict[str, str]) -> bool:
+    """Whether a server has done nothing between two answers, although it lacks changes."""
+    return now.get("wsrep_local_state") == JOINING and all(before.get(name) == now.get(name) for name in PROGRESS)
+
+
 def noted(path: str) -> "dict[str, Any]":
     """What this node's `galera.start` has noted, if its process or the server after it still runs."""
     try:
@@ -133,16 +149,14 @@ def noted(path: str) -> "dict[str, Any]":
     return note
 
 
-def lacks_majority(state: "State") -> bool:
+def needs_others(state: "State") -> bool:
     """Whether a server needs other members: it runs without a majority, or still joins or rejoins them."""
     return state.get("state") == "Initialized" or "rejoins" in state
 
 
 def is_stranded(others: "list[State]") -> bool:
     """For such a server: whether all others wait too, and one of them can't join it."""
-    return any(each.get("waits") for each in others) and all(
-        each.get("waits") or lacks_majority(each) for each in others
-    )
+    return any(each.get("waits") for each in others) and all(each.get("waits") or needs_others(each) for each in others)
 
 
 def end_when_stranded(watch: Watch) -> None:
@@ -150,11 +164,15 @@ def end_when_stranded(watch: Watch) -> None:
     since = time.monotonic()
     while True:
         own = watch.state()
-        if not lacks_majority(own) or not is_stranded([*map(ask, noted(watch.note).get("peers", ()))]):
+        if not needs_others(own) or not is_stranded([*map(ask, noted(watch.note).get("peers", ()))]):
             since = time.monotonic()
         elif time.monotonic() - since > STRANDED_AFTER:
             with contextlib.suppress(ProcessLookupError):  # during its start, MariaDB may not react to SIGTERM
-                end(watch.note, "can't regain its majority", signal.SIGTERM if own["state"] else signal.SIGKILL)
+                end(
+                    watch.note,
+                    "waits for members that can't join it",
+                    signal.SIGTERM if own["state"] else signal.SIGKILL,
+                )
             since = time.monotonic()
         time.sleep(1)
 
