@@ -19,6 +19,7 @@ nav:
       - endpoints.md
       - fencing.md
       - compute-nodes.md
+      - evacuation.md
       - external-networks.md
       - ceph.md
       - encrypted-volumes.md

@@ -116,7 +116,7 @@ def _written(cloud: Site, address: str) -> int:
 
 def _get(cloud: Site, place: str) -> str:
     """A server's answer; empty without one."""
-    curl = ("curl", "--silent", "--noproxy", "*", "--max-time", "30", f"http://{place}")
+    curl = ("curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "30", f"http://{place}")
     command = [QUORATE, "lab", "run", "--file", cloud.file, "--", *curl]
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 

@@ -4,7 +4,7 @@ import secrets
 from datetime import UTC, datetime
 from ipaddress import IPv4Address, IPv4Network
 
-from quorate.cluster.model import FenceDevice, Node
+from quorate.cluster.model import ComputeNode, FenceDevice, Node
 from quorate.cluster.twin_bmcs import LAB, lab_outlet
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
@@ -23,11 +23,14 @@ def network(site: Site) -> IPv4Network:
     return IPv4Network((bmc(site, next(iter(site.cluster.nodes.values()))).address, 24), strict=False)
 
 
-def bmc(site: Site, node: Node) -> BmcSpec:
+def bmc(site: Site, node: Node | ComputeNode) -> BmcSpec:
     """A node's BMC. Raises InputError if the lab has none of its kind."""
     own = node.bmc
+    assert own, "the checks of the cluster file require it"
     if not isinstance(own.address, IPv4Address) or own.options:
         raise _unfit(site, f"the BMC of {node.name}: it has no resolver, and no devices for other agents or options")
+    if isinstance(node, ComputeNode) and own.address not in next(network(site).subnets()):
+        raise _unfit(site, f"the BMC of {node.name}: it has BMCs only in {next(network(site).subnets())}")
     if own.verify and not own.ca:
         raise _unfit(site, f"the BMC of {node.name}: without `ca: {LAB}`, the nodes wouldn't trust its certificate")
     return BmcSpec(
@@ -39,9 +42,10 @@ def bmc(site: Site, node: Node) -> BmcSpec:
     )
 
 
-def outlets(site: Site, node: Node) -> tuple[BmcSpec, ...]:
+def outlets(site: Site, node: Node | ComputeNode) -> tuple[BmcSpec, ...]:
     """A node's outlets. Raises InputError if they aren't those of the lab."""
-    return tuple(_outlet(site, f"outlet {name} of {node.name}", each) for name, each in node.bmc.outlets.items())
+    own = node.bmc.outlets if node.bmc else {}
+    return tuple(_outlet(site, f"outlet {name} of {node.name}", each) for name, each in own.items())
 
 
 def _outlet(site: Site, name: str, outlet: FenceDevice) -> BmcSpec:

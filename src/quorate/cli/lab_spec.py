@@ -98,7 +98,7 @@ def _controllers(site: Site) -> Iterator[MachineSpec]:
 
 
 def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[MachineSpec]:
-    """They have an image of their own. Their BMCs get free addresses, because the cluster doesn't use them."""
+    """They have an image of their own. Their BMCs get free addresses, unless the cluster uses them."""
     software = _software(site.cluster, site.design.compute_hosts, bare=bare)
     taken = {each.address for node in site.cluster.nodes.values() for each in (node.bmc, *node.bmc.outlets.values())}
     free = (address for address in map(bmcs.__getitem__, range(127, 0, -1)) if address not in taken)
@@ -107,7 +107,8 @@ def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[Mac
         yield MachineSpec(
             name=node.name,
             links=_links(site.cluster, node),
-            bmc=bmc,
+            bmc=lab_bmcs.bmc(site, node) if site.cluster.evacuation else bmc,
+            outlets=lab_bmcs.outlets(site, node) if site.cluster.evacuation else (),
             software=software,
             memory=COMPUTE_MEMORY,
             has_switch=True,

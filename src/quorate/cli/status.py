@@ -15,6 +15,7 @@ from quorate.converge import compute_nodes
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
 from quorate.live import Replica, State
+from quorate.live.protection import Protection
 from quorate.live.settling import read_twice
 from quorate.monitoring import health
 from quorate.services.parts import Clone
@@ -45,9 +46,11 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
         unneeded = [aside.as_json(each) for each in found.set_aside]
         whole = {"ready": not missing, "missing": missing, **dataclasses.asdict(state), "set_aside": unneeded}
         whole |= {"compute_nodes": found.compute_nodes}
+        if servers := found.protection:
+            whole["protection"] = {"running": servers.running, "unprotected": servers.unprotected}
         print(json.dumps({**whole, "warnings": found.warnings}, indent=2))
     else:
-        show(site.design, state, missing, found.compute_nodes)
+        show(site.design, state, missing, found.compute_nodes, found.protection)
         for line in found.warnings:
             print(f"! {line}")
         if deletable := "; ".join(str(each) for each in found.set_aside if not each.needed and each.kind != "folder"):
@@ -55,7 +58,13 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
     raise typer.Exit(1 if missing else 0)
 
 
-def show(design: Design, state: State, missing: list[str], compute: Mapping[str, str] | None = None) -> None:
+def show(
+    design: Design,
+    state: State,
+    missing: list[str],
+    compute: Mapping[str, str] | None = None,
+    protection: Protection | None = None,
+) -> None:
     """Prints the state as tables. `compute` has the state of each compute node."""
     console = Console(highlight=False)
     quorum = "[green]quorum[/green]" if state.quorate else "[red]no quorum[/red]"
@@ -106,7 +115,7 @@ def show(design: Design, state: State, missing: list[str], compute: Mapping[str,
     for line in missing:
         console.print(f"[red]✗[/red] {escape(line)}", soft_wrap=True)  # it may contain a command to copy
     if not missing:
-        console.print(f"[green]✓[/green] {health.healthy(design)}")
+        console.print(f"[green]✓[/green] {health.healthy(design, protection)}")
 
 
 def _instances(service: ServiceDesign, design: Design, state: State) -> dict[str, tuple[str, ...]]:

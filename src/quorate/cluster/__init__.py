@@ -28,6 +28,7 @@ provider_networks  the same for provider networks and their gateways
 worked             the origin of every value, and missing values
 checks             checks that compare values with each other
 service_checks     the same for services
+evacuation         defaults and checks for the evacuation of compute nodes
 bmc_checks         the same for BMCs and outlets
 facility_checks    the same for the facility
 provider_network_checks  the same for provider networks

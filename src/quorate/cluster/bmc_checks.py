@@ -4,8 +4,9 @@ import re
 from collections.abc import Iterator
 from ipaddress import IPv4Address
 
+from quorate.cluster import evacuation
 from quorate.cluster.findings import Path, Problem, quoted
-from quorate.cluster.model import Bmc, Cluster, FenceDevice, Node
+from quorate.cluster.model import Bmc, Cluster, ComputeNode, FenceDevice, Node
 from quorate.cluster.schema import WrittenCluster
 from quorate.cluster.schema_bmc import KINDS, NAME, WrittenBmc, WrittenFenceDevice
 
@@ -39,12 +40,13 @@ def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
             if not re.fullmatch(NAME, name):
                 todo = "Use at most 40 lower-case letters, digits and `-`."
                 yield Problem("bad-name", at, f"{quoted(name)} can't be the name of an outlet", todo=todo, at_key=True)
-            elif (other := f"{path[1]}.{name}") in cluster.nodes:
+            elif (other := f"{path[1]}.{name}") in cluster.nodes or other in cluster.compute_nodes:
                 what = f"this outlet and the BMC of {other} would have the same name in Pacemaker"
                 yield Problem("bad-name", at, what, todo="Rename the outlet.", at_key=True)
     yield from _devices_differ(cluster)
-    for node in cluster.nodes.values():
-        yield from _outlets_cut_all_power(node)
+    yield from evacuation.problems(cluster)
+    for node in (cluster.all_hosts if cluster.evacuation else cluster.nodes).values():
+        yield from _outlets_cut_all_power(node, cluster.place_of(node.name))
 
 
 def own_address(bmc: Bmc) -> IPv4Address | None:
@@ -113,11 +115,11 @@ def _devices_differ(cluster: Cluster) -> Iterator[Problem]:
             yield Problem("same-address", path, what, means, todo, also=(first,), whole=True, at_key=True)
 
 
-def _outlets_cut_all_power(node: Node) -> Iterator[Problem]:
-    if node.power and 0 < len(node.bmc.outlets) <= len({*node.power.of}) - node.power.count:
+def _outlets_cut_all_power(node: Node | ComputeNode, path: Path) -> Iterator[Problem]:
+    if node.bmc and node.power and 0 < len(node.bmc.outlets) <= len({*node.power.of}) - node.power.count:
         yield Problem(
             "too-few-outlets",
-            ("nodes", node.name, "bmc", "outlets"),
+            (*path, "bmc", "outlets"),
             f"{node.name} has more sources of `power` than outlets",
             "It would count as fenced while it still runs.",
             "List an outlet for each of its power supplies.",

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 
 from quorate.cluster.bmc import work_out_bmc
 from quorate.cluster.ceph import work_out_ceph
+from quorate.cluster.evacuation import work_out_evacuation
 from quorate.cluster.facility import Need, Waiver
 from quorate.cluster.facility_defaults import work_out_facility
 from quorate.cluster.findings import Path
@@ -437,7 +438,8 @@ def _api(
         if isinstance(written, WrittenNetworkService):
             return work_out_network(worked, written, api, hypervisors)
         disks, why = (CEPH, HAS_CEPH) if has_ceph else ("local", "needs no external storage")
-        return Compute(**dict(api), disks=worked.choose((*path, "disks"), written.disks, disks, why))
+        disks = worked.choose((*path, "disks"), written.disks, disks, why)
+        return Compute(**dict(api), disks=disks, evacuation=work_out_evacuation(worked, written, len(hypervisors)))
     return api
 
 

@@ -292,11 +292,20 @@ class SingleThreadedApi(Api):
         return min(self.processes * size, self.max_processes)
 
 
+class Evacuation(Model):
+    """When a compute node is fenced, and its servers start on others."""
+
+    after: timedelta
+    at_most: int
+    """If more nodes are silent together, none is fenced."""
+
+
 class Compute(SingleThreadedApi):
     """Nova."""
 
     disks: str = "local"
     """Where servers have the disks that aren't volumes: `local` or `ceph`."""
+    evacuation: Evacuation | None = None
 
 
 class NetworkService(SingleThreadedApi):
@@ -404,6 +413,11 @@ class Cluster(Model):
             "servers": compute and compute.disks,
         }
         return tuple(use for use, store in stores.items() if store == CEPH)
+
+    @property
+    def evacuation(self) -> Evacuation | None:
+        """None if servers wait for their compute node."""
+        return self.services.compute.evacuation if self.services.compute else None
 
     @property
     def all_hosts(self) -> dict[str, Node | ComputeNode]:

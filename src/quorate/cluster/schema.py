@@ -32,11 +32,13 @@ from quorate.cluster.values import (
     BackupInterval,
     BackupPlace,
     Cidr,
+    Count,
     CpuModel,
     Device,
     DiskTimeout,
     Duration,
     Endpoint,
+    Flag,
     Fqdn,
     Interface,
     Interfaces,
@@ -51,6 +53,7 @@ from quorate.cluster.values import (
     Processes,
     Region,
     Replicas,
+    Silence,
     Size,
     Subnets,
     Token,
@@ -200,6 +203,9 @@ class WrittenCompute(WrittenApi):
 
     ENGINE, NEEDS = "nova", ("database", "messaging", "identity", "image", "placement")
     disks: Annotated[str | None, BeforeValidator(word("local", "ceph"))] = None
+    evacuate: Flag = None
+    evacuate_after: Silence = None
+    evacuate_at_most: Count = None
     processes: Processes = None
     max_processes: Processes = None
 

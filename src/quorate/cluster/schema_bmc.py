@@ -11,7 +11,18 @@ from quorate.cluster.findings import quoted
 from quorate.cluster.schema_base import Written
 from quorate.cluster.schema_facility import Any
 from quorate.cluster.service_settings import Options
-from quorate.cluster.values import BmcTimeout, BmcUser, BmcWait, Cipher, address, is_dns_name, kind, text, word, wrong
+from quorate.cluster.values import (
+    BmcTimeout,
+    BmcUser,
+    BmcWait,
+    Cipher,
+    Flag,
+    address,
+    is_dns_name,
+    text,
+    word,
+    wrong,
+)
 
 NAME = r"[a-z0-9][a-z0-9-]{0,39}"
 KINDS = ("ipmi", "redfish", "agent")
@@ -31,12 +42,6 @@ def _address_or_name(value: object) -> IPv4Address | str:
 def _port(value: object) -> int:
     if type(value) is not int or not 1 <= value <= 65535:
         raise wrong("bad-port", f"{quoted(value)} is not a port", "Write a number from 1 to 65535.")
-    return value
-
-
-def _flag(value: object) -> bool:
-    if not isinstance(value, bool):
-        raise wrong("wrong-type", f"this is {kind(value)}, but must be true or false", "Write `true` or `false`.")
     return value
 
 
@@ -76,7 +81,7 @@ class WrittenBmc(WrittenFenceDevice):
     cipher: Cipher = None
     privilege: Annotated[str | None, BeforeValidator(word("operator", "administrator"))] = None
     ca: Annotated[str | None, BeforeValidator(_ca)] = None
-    verify: Annotated[bool | None, BeforeValidator(_flag)] = None
+    verify: Flag = None
     outlets: dict[str, WrittenFenceDevice] | None = None
 
     @property

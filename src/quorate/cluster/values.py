@@ -178,6 +178,18 @@ def _whole(value: object) -> int:
     return value
 
 
+def _flag(value: object) -> bool:
+    if not isinstance(value, bool):
+        raise wrong("wrong-type", f"this is {kind(value)}, but must be true or false", "Write `true` or `false`.")
+    return value
+
+
+def _count(value: object) -> int:
+    if (count := _whole(value)) < 1:
+        raise wrong("bad-setting", f"{count} is too few", "Write 1 or more.")
+    return count
+
+
 def _port(value: object) -> int:
     port = _whole(value)
     if not 1024 <= port <= 65535:
@@ -402,6 +414,9 @@ BmcTimeout = Annotated[timedelta | None, BeforeValidator(_setting("5s", "60s"))]
 BmcWait = Annotated[timedelta | None, BeforeValidator(_setting("0s", "30s"))]
 Token = Annotated[timedelta | None, BeforeValidator(_setting("500ms", "30s", "ms"))]
 MemberTimeout = Annotated[timedelta | None, BeforeValidator(_setting("1s", "5s"))]
+Silence = Annotated[timedelta | None, BeforeValidator(_setting("5s", "300s"))]
+Flag = Annotated[bool | None, BeforeValidator(_flag)]
+Count = Annotated[int | None, BeforeValidator(_count)]
 DiskTimeout = Annotated[timedelta | None, BeforeValidator(_setting("5s", "300s"))]
 BackupInterval = Annotated[timedelta | None, BeforeValidator(_setting("15min", "30d", "min"))]
 BackupAge = Annotated[timedelta | None, BeforeValidator(_setting("1d", "20y", "h"))]

@@ -185,6 +185,12 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
         spelled |= {"processes": service.processes, "max_processes": service.max_processes}
     if isinstance(service, Compute):
         spelled |= {"disks": service.disks}
+    if isinstance(service, Compute) and (own := service.evacuation):
+        spelled |= {
+            "evacuate": True,
+            "evacuate_after": units.write_duration(own.after),
+            "evacuate_at_most": own.at_most,
+        }
     if isinstance(service, NetworkService) and service.provider_networks:
         networks = {name: _provider_network(network) for name, network in service.provider_networks.items()}
         spelled |= {"provider_networks": networks, "gateways": list(service.gateways)}

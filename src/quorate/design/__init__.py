@@ -6,6 +6,7 @@ corosync   corosync.conf
 fencing    the fence devices of each node
 precedence which service moves first when a node fails or stops
 firewall   closes the cluster's ports to other hosts
+evacuation the recovery of servers from dead compute nodes
 monitoring the exporter for Prometheus
 paths      what each host needs of its networks: their MTU, and names
 cib        Pacemaker's configuration (CIB): generates it, and merges it into that of a running cluster
@@ -13,6 +14,7 @@ successors own resource agents that replace others in clusters of earlier releas
 """
 
 from quorate.cluster.model import Cluster
+from quorate.design.evacuation import recovery
 from quorate.design.fencing import devices, fencing
 from quorate.design.firewall import firewall
 from quorate.design.model import Design, HostDesign
@@ -29,7 +31,7 @@ __all__ = ["Design", "HostDesign", "secret_names", "work_out"]
 
 def work_out(cluster: Cluster) -> Design:
     """The design for a cluster. Equal clusters give equal designs."""
-    whole = join([foundation(cluster), fencing(cluster), paths(cluster), *parts(cluster)])
+    whole = join([foundation(cluster), fencing(cluster), paths(cluster), *parts(cluster), recovery(cluster)])
     fence_devices = tuple(devices(cluster))
     orders = precedence(whole, (each.resource.id for each in fence_devices))
     whole = join([whole, exporters(cluster, whole, fence_devices)])

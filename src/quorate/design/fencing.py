@@ -10,11 +10,12 @@ agent gets no password. It runs our `ipmitool`, which reads the password from a 
 All other agents run through `quorate/node/agents/fence_any.py`, which does the same for them.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from quorate import node
-from quorate.cluster.model import Bmc, Cluster, FenceDevice, Node
+from quorate.cluster.model import Bmc, Cluster, FenceDevice
 from quorate.design.model import FenceDesign
 from quorate.node.agents import fence_parameters
 from quorate.services.blocks.node_programs import launcher
@@ -38,13 +39,8 @@ def secret(node: str) -> str:
 def fencing(cluster: Cluster) -> Part:
     """The fence devices, and on every host the passwords of the other nodes' devices."""
     found = list(devices(cluster))
-    programs = [file for agent in dict.fromkeys(each.resource.agent for each in found) for file in _programs(agent)]
-    return Part(
-        packages=dict.fromkeys(cluster.nodes, tuple(dict.fromkeys(name for each in found for name in each.packages))),
-        files={
-            name: (*programs, *(file for each in found if each.target != name for file in each.files))
-            for name in cluster.nodes
-        },
+    return replace(
+        agents(found, cluster),
         resources=tuple(each.resource for each in found),
         constraints=tuple(
             # A node that hangs can't fence itself, and a healthy one has no need to.
@@ -54,12 +50,28 @@ def fencing(cluster: Cluster) -> Part:
     )
 
 
+def agents(found: Sequence[FenceDesign], cluster: Cluster) -> Part:
+    """What the controllers need to use these devices."""
+    programs = [file for agent in dict.fromkeys(each.resource.agent for each in found) for file in _programs(agent)]
+    return Part(
+        packages=dict.fromkeys(cluster.nodes, tuple(dict.fromkeys(name for each in found for name in each.packages))),
+        files={
+            name: (*programs, *(file for each in found if each.target != name for file in each.files))
+            for name in cluster.nodes
+        },
+    )
+
+
 def devices(cluster: Cluster) -> Iterator[FenceDesign]:
-    """For each node: the device of its BMC, then those of its outlets."""
+    """Those of all controllers."""
     for name, target in cluster.nodes.items():
-        bmc = target.bmc
-        yield _ipmi(target) if bmc.ipmi else _redfish(target) if bmc.redfish else _any(name, "", bmc)
-        yield from (_any(name, outlet, device) for outlet, device in bmc.outlets.items())
+        yield from devices_of(name, target.bmc)
+
+
+def devices_of(name: str, bmc: Bmc) -> Iterator[FenceDesign]:
+    """The device of a host's BMC, then those of its outlets."""
+    yield _ipmi(name, bmc) if bmc.ipmi else _redfish(name, bmc) if bmc.redfish else _any(name, "", bmc)
+    yield from (_any(name, outlet, device) for outlet, device in bmc.outlets.items())
 
 
 def device_id(target: str, outlet: str = "") -> str:
@@ -67,17 +79,17 @@ def device_id(target: str, outlet: str = "") -> str:
     return f"fence-{target}.{outlet}" if outlet else f"fence-{target}"
 
 
-def _ipmi(target: Node) -> FenceDesign:
+def _ipmi(target: str, bmc: Bmc) -> FenceDesign:
     """`power_timeout` is two limits at once (fencing.py): the seconds for each call of ipmitool, and the number of
     checks for "off", a second apart. `power_wait` passes before the first check.
     """
-    bmc, ipmitool = target.bmc, IPMITOOL
+    ipmitool = IPMITOOL
     # The scripts name their files after `ip`, and several BMCs may have ports of one address.
     ip = f"{bmc.ipmi}:{bmc.port}" if bmc.port else str(bmc.ipmi)
-    files = [File(f"{PASSWORDS}/{ip}", (Secret(secret(target.name)), "\n"), mode=0o600)]
+    files = [File(f"{PASSWORDS}/{ip}", (Secret(secret(target)), "\n"), mode=0o600)]
     if bmc.port or bmc.privilege:
         # For ipmitool the last of each option counts. `ipmitool.sh` ignores a -H that is joined to its value.
-        ipmitool = f"{PASSWORDS}/{device_id(target.name)}_ipmitool"
+        ipmitool = f"{PASSWORDS}/{device_id(target)}_ipmitool"
         last = f"-H{bmc.ipmi} -p {bmc.port or 623} -L {bmc.privilege or 'administrator'}"
         files.append(File(ipmitool, (f'#!/bin/sh\nexec {IPMITOOL} "$@" {last}\n',), mode=0o755))
     optional = {"cipher": bmc.cipher, "ipport": bmc.port, "privlvl": bmc.privilege}
@@ -91,16 +103,15 @@ def _ipmi(target: Node) -> FenceDesign:
         "ipmitool_path": ipmitool,
     }
     switching = CALL + bmc.wait.seconds + bmc.timeout.seconds * (1 + CALL)
-    resource = _resource(device_id(target.name), AGENT, target.name, bmc, parameters, switching)
-    return FenceDesign(target.name, "", resource, ("fence-agents-ipmilan", "ipmitool"), tuple(files))
+    resource = _resource(device_id(target), AGENT, target, bmc, parameters, switching)
+    return FenceDesign(target, "", resource, ("fence-agents-ipmilan", "ipmitool"), tuple(files))
 
 
-def _redfish(target: Node) -> FenceDesign:
-    bmc = target.bmc
+def _redfish(target: str, bmc: Bmc) -> FenceDesign:
     options: dict[str, Any] = {"ip": bmc.redfish, "ipport": bmc.port or 443, "ssl_insecure": not bmc.verify}
-    options |= {"username": bmc.user, "password": Secret(secret(target.name)), **bmc.options}
+    options |= {"username": bmc.user, "password": Secret(secret(target)), **bmc.options}
     as_agent = {"agent": "fence_redfish", "package": "fence-agents-redfish", "options": options}
-    return _any(target.name, "", bmc.model_copy(update=as_agent), bmc.ca)
+    return _any(target, "", bmc.model_copy(update=as_agent), bmc.ca)
 
 
 def _any(target: str, outlet: str, device: FenceDevice, ca: str | None = None) -> FenceDesign:

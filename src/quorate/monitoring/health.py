@@ -8,7 +8,8 @@ from quorate.backup import warnings as backup_warnings
 from quorate.converge import compute_nodes
 from quorate.design.model import Design
 from quorate.hosts import Hosts
-from quorate.live import State, ovn, reserves, unmet
+from quorate.live import State, ovn, protection, reserves, unmet
+from quorate.live.protection import Protection
 from quorate.site import Site
 from quorate.steps.host import clocks
 from quorate.steps.removal import aside
@@ -27,12 +28,15 @@ class Health:
     compute_nodes: dict[str, str]
     """Their states in Nova."""
     set_aside: list[Aside]
+    protection: Protection | None = None
+    """None without `evacuate`."""
 
 
-def healthy(design: Design) -> str:
+def healthy(design: Design, servers: Protection | None = None) -> str:
     """What an operator may conclude if nothing is missing."""
     if design.compute_hosts:
-        return "Healthy: the control plane can survive any single failure. Servers stop if their compute node fails."
+        rest = servers.summary if servers else "Servers stop if their compute node fails."
+        return f"Healthy: the control plane can survive any single failure. {rest}"
     return "Healthy: the cluster can survive any single failure."
 
 
@@ -61,4 +65,7 @@ async def look(site: Site, hosts: Hosts, state: State) -> Health:
         for each in unused
         if each.kind == "folder"
     ]
-    return Health(state, missing, warnings, in_nova, unused)
+    if not site.cluster.evacuation:
+        return Health(state, missing, warnings, in_nova, unused)
+    servers = await protection.look(hosts, state.active.get("compute"))
+    return Health(state, missing + servers.missing, warnings + servers.warnings, in_nova, unused, servers)

@@ -32,7 +32,12 @@ def page(design: Design, found: Overview | None, problem: str = "") -> str:
     """The HTML."""
     age = (datetime.now(UTC) - found.time).total_seconds() if found else 0
     return _template().render(
-        design=design, found=found, problem=problem, age=age, old=OLD, healthy=health.healthy(design)
+        design=design,
+        found=found,
+        problem=problem,
+        age=age,
+        old=OLD,
+        healthy=health.healthy(design, found.health.protection if found else None),
     )
 
 

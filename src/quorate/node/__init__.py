@@ -2,6 +2,7 @@
 
 agents      resource agents, and fencing
 galera      the start, state and eviction of Galera's members
+evacuation  fences a dead compute node, and starts its servers on others
 backups     backups and their restoration
 inspection  the state of a node
 tasks       single changes, such as accounts in Identity

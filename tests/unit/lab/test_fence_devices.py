@@ -23,10 +23,11 @@ from quorate.cli.lab_spec import spec_of
 from quorate.cluster import schema_bmc
 from quorate.cluster.twin_bmcs import lab_outlet
 from quorate.converge import steps
-from quorate.design import cib
+from quorate.design import cib, evacuation
 from quorate.errors import Refused
 from quorate.hosts.facts import CommandOutput
 from quorate.node.agents import fence_any
+from quorate.node.evacuation import power
 from quorate.site import Site
 from quorate.steps.host.files import write
 from quorate.steps.pacemaker.fence_devices import CheckFenceDevices
@@ -146,8 +147,8 @@ def test_faults_of_a_redfish_bmc(bench):
 def test_a_machine_runs_until_its_last_outlet_is_off(bench):
     bench.start(REDFISH | {"outlets": {f"o{n}": lab_outlet(f"{NETWORK}.9.{n}") | {"wait": "0s"} for n in (8, 9)}})
     bench.lab.break_bmc("ctl1", "liar")
-    for action, index, power in (("off", 1, "on"), ("off", 2, "off"), ("on", 1, "on"), ("on", 2, "on")):
-        assert (bench.fence(action, index), bench.power.read_text()) == (0, power)
+    for action, index, state in (("off", 1, "on"), ("off", 2, "off"), ("on", 1, "on"), ("on", 2, "on")):
+        assert (bench.fence(action, index), bench.power.read_text()) == (0, state)
     assert bench.actions() == ["off", "on"]
 
 
@@ -208,3 +209,16 @@ def test_an_snmp_community_reaches_the_pdu_but_is_no_argument(tmp_path, monkeypa
         pool.submit(fence_any.call, "status", options, {"community": community})
         assert bytes([len(community)]) + community.encode() in pdu.recv(1500)
     assert "snmpwalk" in log.read_text() and community not in log.read_text()
+
+
+def test_the_evacuation_uses_the_same_agent(bench):
+    bench.start(IPMI)
+    assert bench.fence("monitor") == 0
+    device = json.loads(bench.moved(json.dumps(evacuation._device(bench.site.design.fence_devices[0]))))
+    assert not power.call(device, "status")
+    assert not power.switch([device], "off")
+    assert "another machine" in power.call(device, "status")
+    assert not power.switch([device], "on")
+    assert bench.actions() == ["off", "on"]
+    bench.server.kill()
+    assert power.switch([device | {"limit": 2}], "off")

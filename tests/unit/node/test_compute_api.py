@@ -48,6 +48,7 @@ def test_no_process_waits_for_the_log_of_another(tmp_path: Path) -> None:
     (tmp_path / "nova/compute").mkdir()
     methods = "get_vnc_console = get_console_output = get_diagnostics = get_instance_diagnostics = print"
     (tmp_path / "nova/compute/rpcapi.py").write_text(f"class ComputeAPI:\n    {methods}\n")
+    (tmp_path / "nova/compute/api.py").write_text("class API:\n    evacuate = print\n")
     for module in ("exception", "objects", "servicegroup"):
         (tmp_path / f"nova/{module}.py").touch()
     write_modules(tmp_path, "patches/compute_api", {"patches/neutron_retries": NO_PATCH})

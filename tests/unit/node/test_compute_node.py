@@ -10,6 +10,8 @@ from tests.node_package import NO_PATCH, write_modules
 from quorate import node
 
 MODULES = {
+    "nova/compute/manager.py": "class ComputeManager:\n    init_host = None\n",
+    "nova/objects.py": "",
     "nova/virt/libvirt/host.py": "class Host:\n    get_connection = None\n",
     "nova/cmd/compute.py": "from nova.scheduler.client import report\n"
     "def main():\n    print(report.SchedulerReportClient())\n    print(report.SchedulerReportClient())\n",

@@ -15,6 +15,7 @@ compute_node        nova-compute, which waits until Placement and Identity have 
 snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph
 compute_identity    gives a reinstalled compute node its UUID back
 compute_record      keeps nova-compute in agreement with a restored database
+fenced_nodes        keeps the servers of a fenced compute node from running twice
 network_api         Neutron's API, loaded once for all its processes
 network_workers     Neutron's other programs, loaded once for all of them
 guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver

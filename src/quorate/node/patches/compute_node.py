@@ -13,7 +13,7 @@ import time
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches import compute_identity, compute_record, neutron_retries, snapshot_locations
+from quorate.node.patches import compute_identity, compute_record, fenced_nodes, neutron_retries, snapshot_locations
 
 command = import_module("nova.cmd.compute")
 """Also prepares Python's standard library for eventlet, which must happen before others are loaded."""
@@ -54,4 +54,5 @@ report.SchedulerReportClient = placement
 host.get_connection = connection
 for patch in (neutron_retries, compute_identity, compute_record, snapshot_locations):
     patch.install()
+fenced_nodes.bar_start()
 sys.exit(command.main())

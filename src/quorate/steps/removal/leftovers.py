@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate import node
-from quorate.design import monitoring
+from quorate.design import evacuation, monitoring
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Host, Hosts
@@ -35,7 +35,10 @@ from quorate.steps.step import Phase, View
 
 PLACES = frozenset(
     {
-        *(f"/etc/quorate/{folder}/*" for folder in ("backup", "bmc", "files", "messaging", "tls", "uwsgi")),
+        *(
+            f"/etc/quorate/{folder}/*"
+            for folder in ("backup", "bmc", "evacuation", "files", "messaging", "tls", "uwsgi")
+        ),
         f"{fingerprints.FOLDER}*",
         "/etc/quorate/firewall.*",
         monitoring.SETTINGS,
@@ -168,6 +171,7 @@ async def remove(host: Host, paths: Iterable[str], say: Say) -> None:
     paths = [path for path in paths if not await _is_in_use(host, path, say)]
     units = [unit for unit in STARTED if f"/etc/systemd/system/{unit}.d/quorate.conf" in paths]
     units += [monitoring.UNIT] if monitoring.SETTINGS in paths else []
+    units += [evacuation.UNIT] if evacuation.SETTINGS in paths else []
     if units:
         await host.run("systemctl", "disable", "--now", "--quiet", "--", *units, under=WITHOUT_SYSV, timeout=120)
     for listed in [path for path in paths if path.startswith(own_files.LISTS)]:

@@ -1,0 +1,57 @@
+"""The servers that survive their compute node, and the recoveries under way (`quorate.node.evacuation`)."""
+
+import contextlib
+import json
+from dataclasses import dataclass, field
+from typing import Any
+
+from quorate.design import evacuation
+from quorate.errors import HostError
+from quorate.hosts import Hosts
+from quorate.node.evacuation.servers import OPTED_OUT, listed
+
+
+@dataclass(frozen=True)
+class Protection:
+    """The report of the active controller."""
+
+    missing: list[str] = field(default_factory=list)
+    running: int | None = None
+    """The number of running servers. None until the first survey."""
+    unprotected: dict[str, str] = field(default_factory=dict)
+    """The reasons, by the IDs of servers."""
+
+    @property
+    def summary(self) -> str:
+        """A sentence for the operator."""
+        if self.running is None:
+            return "The protected servers aren't counted yet."
+        protected = self.running - len(self.unprotected)
+        return f"{protected} of {self.running} running servers survive their compute node, if the others have room."
+
+    @property
+    def warnings(self) -> list[str]:
+        """The servers that haven't chosen to stay."""
+        reasons = {server: why for server, why in self.unprotected.items() if why != OPTED_OUT}
+        return [f"These servers stop if their compute node fails: {listed(reasons)}."] if reasons else []
+
+
+async def look(hosts: Hosts, active: str | None) -> Protection:
+    """Asks the controller with the API address."""
+    if active is None:
+        return Protection(["No server can be evacuated without the API address."])
+    with contextlib.suppress(HostError):
+        return interpret(json.loads((await (await hosts.host(active)).run("cat", evacuation.REPORT)).stdout))
+    todo = f"If that lasts, `journalctl -u {evacuation.UNIT}` there shows why."
+    return Protection([f"{active} has no report about the compute nodes. {todo}"])
+
+
+def interpret(report: dict[str, Any]) -> Protection:
+    """Pure."""
+    if not (servers := report["servers"]):
+        return Protection(report["problems"])
+    devices = [
+        f"A fence device of {name} fails: {error}. Check `compute-nodes.{name}.bmc` and its secrets."
+        for name, error in servers["fencing"].items()
+    ]
+    return Protection([*report["problems"], *devices], servers["running"], servers["unprotected"])

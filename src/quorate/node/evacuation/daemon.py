@@ -1,0 +1,109 @@
+#!/usr/bin/python3 -IS
+"""Monitors the compute nodes, and recovers the servers of a dead one: `evacuation SETTINGS PASSWORD-FILE REPORT`.
+
+All controllers ping the nodes. Only the one with the API address acts, and writes the report for `quorate status`.
+"""
+
+import contextlib
+import json
+import os
+import sys
+import threading
+import time
+import traceback
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from typing import Any
+
+from quorate.node.evacuation import power
+from quorate.node.evacuation.nova import Nova, Record
+from quorate.node.evacuation.pings import Pings
+from quorate.node.evacuation.recovery import REPORT, Recovery
+from quorate.node.evacuation.survey import survey
+from quorate.node.shared.errors import Failed
+
+BUSY, UNHEALTHY, IDLE = 0.5, 5, 30
+"""Seconds between two rounds."""
+SURVEY_PAUSE, SURVEY_FACTOR = 60, 10
+"""The pause after a survey: at least these seconds, and this multiple of its duration."""
+
+
+def has_address(address: str) -> bool:
+    """Whether it is one of this host. Binding proves nothing with `ip_nonlocal_bind`."""
+    with open("/proc/net/fib_trie", encoding="ascii") as file:
+        return f"|-- {address} /32 host LOCAL" in " ".join(file.read().split())
+
+
+class Daemon:
+    """Its threads."""
+
+    def __init__(self, settings: Record, password: str, report: str) -> None:
+        self._settings, self._password, self._report = settings, password, report
+        self.pings = Pings(settings["addresses"])
+        self._pool = ThreadPoolExecutor(1 + len(settings["devices"]))
+        self._survey: dict[str, Any] | None = None
+        self._changed = threading.Event()
+
+    def recover(self) -> None:
+        """Acts while this controller is the active one."""
+        recovery = Recovery(self._settings, Nova(self._settings, self._password), self.pings, self._switch)
+        problems: list[str] = []
+        after, due = self._settings["after"], 0.0
+        while has_address(self._settings["address"]):
+            if time.monotonic() > due or any(0 <= each - after <= REPORT for each in self.pings.missed.values()):
+                before = problems
+                try:
+                    problems = recovery.round()
+                except Failed as error:
+                    problems = [f"No server can be evacuated: {error}"]
+                sys.stderr.writelines(f"{each}\n" for each in problems if each not in before)
+                due = time.monotonic() + (0 if recovery.is_busy else UNHEALTHY if problems else IDLE)
+                if before and not problems:
+                    self._changed.set()
+            with open(f"{self._report}.new", "w", encoding="utf-8") as file:
+                json.dump({"problems": problems, "servers": self._survey}, file)
+            os.replace(file.name, self._report)
+            time.sleep(BUSY)
+        self._survey = None
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self._report)
+        time.sleep(BUSY)
+
+    def survey(self) -> None:
+        """Makes one survey, and pauses. `recover` reports a failure of Nova."""
+        time.sleep(UNHEALTHY)
+        if has_address(self._settings["address"]):
+            self._changed.clear()
+            began = time.monotonic()
+            with contextlib.suppress(Failed):
+                self._survey = survey(self._settings, Nova(self._settings, self._password), self.pings, self._test)
+                self._changed.wait(max(SURVEY_PAUSE, SURVEY_FACTOR * (time.monotonic() - began)))
+
+    def _switch(self, name: str, action: str) -> Future[str]:
+        return self._pool.submit(power.switch, self._settings["devices"][name], action)
+
+    def _test(self, name: str) -> str:
+        return next(filter(None, (power.call(each, "status") for each in self._settings["devices"][name])), "")
+
+
+def for_ever(work: Callable[[], None]) -> None:
+    """Repeats it. An exception ends the program, because the other threads would continue with old results."""
+    try:
+        while True:
+            work()
+    finally:
+        traceback.print_exc()
+        os._exit(1)
+
+
+def main(settings: str, password: str, report: str) -> None:
+    """Runs until systemd ends it."""
+    with open(settings, encoding="utf-8") as file, open(password, encoding="utf-8") as secret:
+        daemon = Daemon(json.load(file), secret.read(), report)
+    for work in (daemon.pings.round, daemon.survey):
+        threading.Thread(target=for_ever, args=(work,)).start()
+    for_ever(daemon.recover)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,100 @@
+"""The requests to Nova, with its own account. Each raises `Failed`; only an expired token repeats one."""
+
+import time
+import urllib.parse
+from collections.abc import Mapping
+from datetime import UTC, datetime
+from typing import Any
+
+from quorate.node.evacuation import stages
+from quorate.node.shared.cloud import Cloud
+from quorate.node.shared.errors import Failed
+
+VERSIONS = {"compute": "v2.1", "block-storage": "v3"}
+VOLUMES = "os-extended-volumes:volumes_attached"
+REMEMBER = 300
+"""Seconds for which Cinder's answer about a volume counts."""
+Record = Mapping[str, Any]
+"""A service, server or migration, as the API has it."""
+
+
+def age(moment: str | None) -> float:
+    """The seconds since one of Nova's timestamps."""
+    return time.time() - (datetime.fromisoformat(moment).replace(tzinfo=UTC).timestamp() if moment else 0)
+
+
+def is_left_alone(service: Record) -> bool:
+    """Whether an operator has disabled the node. nova-compute disables itself without libvirt."""
+    return service["status"] != "enabled" and not (service["disabled_reason"] or "").startswith(("AUTO", *stages.ALL))
+
+
+class Nova:
+    """One thread's client."""
+
+    def __init__(self, settings: Record, password: str) -> None:
+        self._cloud, self._password = Cloud({**settings, "patience": 0}), password
+        self._volumes: dict[str, tuple[float, bool]] = {}
+        """When Cinder was asked about each, and whether it is encrypted."""
+
+    def services(self) -> dict[str, Record]:
+        """Those of compute nodes, by host."""
+        return {each["host"]: each for each in self._list("os-services", binary="nova-compute")["services"]}
+
+    def servers(self, **filters: str) -> list[Record]:
+        """Those of all projects, with `encrypted` for those with such a volume."""
+        found: list[Record] = []
+        while True:
+            page = self._list("servers/detail", all_tenants="1", **filters)
+            for each in page["servers"]:
+                volumes = each.get(VOLUMES, ()) if "block-storage" in self._cloud.urls else ()
+                found.append(each | {"encrypted": any(self._is_encrypted(volume["id"]) for volume in volumes)})
+            if not page.get("servers_links"):
+                return found
+            filters["marker"] = found[-1]["id"]
+
+    def evacuations(self, host: str) -> dict[str, list[Record]]:
+        """By server: those from this host, the latest first."""
+        found: dict[str, list[Record]] = {}
+        listed = self._list("os-migrations", source_compute=host, migration_type="evacuation")["migrations"]
+        for each in sorted(listed, key=lambda each: -each["id"]):
+            found.setdefault(each["instance_uuid"], []).append(each)
+        return found
+
+    def set_stage(self, service: Record, stage: str) -> None:
+        """Also marks it as down: Nova would otherwise wait a minute for the node's answer."""
+        change = {"status": "disabled", "disabled_reason": stage, "forced_down": True}
+        self._ask("PUT", f"os-services/{service['id']}", change)
+
+    def enable(self, service: Record) -> None:
+        """Nova refuses while the node has copies of evacuated servers."""
+        self._ask("PUT", f"os-services/{service['id']}", {"status": "enabled", "forced_down": False})
+
+    def act(self, server: Record, action: str, **options: str) -> None:
+        """Begins an action of a server."""
+        self._ask("POST", f"servers/{server['id']}/action", {action: options})
+
+    def _is_encrypted(self, volume: str) -> bool:
+        if time.time() - self._volumes.get(volume, (0,))[0] > REMEMBER:
+            try:
+                found = self._ask("GET", f"volumes/{volume}", service="block-storage")["volume"]
+            except Failed as error:
+                if "HTTP status 404" not in str(error):
+                    raise
+                return False
+            self._volumes[volume] = time.time(), found["encrypted"]
+        return self._volumes[volume][1]
+
+    def _list(self, path: str, **filters: str) -> Any:
+        return self._ask("GET", f"{path}?{urllib.parse.urlencode(filters)}")
+
+    def _ask(self, method: str, path: str, body: object = None, service: str = "compute") -> Any:
+        path = f"/{VERSIONS[service]}/{path}"
+        if self._cloud.token:
+            try:
+                return self._cloud.ask(service, method, path, body)[1]
+            except Failed as error:
+                if "HTTP status 401" not in str(error):
+                    raise
+        self._cloud.token = ""
+        self._cloud.log_in(self._password, "nova", "service")
+        return self._cloud.ask(service, method, path, body)[1]

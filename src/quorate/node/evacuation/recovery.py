@@ -1,0 +1,184 @@
+"""The steps for a silent compute node: fence it, evacuate it, switch it on, and enable it again.
+
+Invariant: a server is evacuated only while none of its node's servers runs.
+
+- `stages.STOPPED` begins when a fence device has confirmed "off".
+- If the node gets power again, nova-compute waits, so it resumes no server (`patches.fenced_nodes`).
+- That wait ends when no evacuation is under way. Nova's API accepts no further one then.
+
+The stage and the evacuations are in Nova's database. So another controller can continue at any point, and one without
+the database fences nothing.
+"""
+
+import sys
+import time
+from collections.abc import Callable, Mapping
+from concurrent.futures import Future
+
+from quorate.node.evacuation import servers, stages
+from quorate.node.evacuation.nova import Nova, Record, age, is_left_alone
+from quorate.node.evacuation.pings import Pings
+from quorate.node.evacuation.servers import Server
+from quorate.node.shared.errors import Failed
+
+REPORT = 12
+"""Seconds after which a report of nova-compute is overdue. It sends one every 10 s, through any controller."""
+TOGETHER = 300
+"""Nodes that fall silent within so many seconds may have a common cause."""
+CALM = 60
+"""Seconds without fencing after such a silence. Its nodes don't all return at once."""
+AT_ONCE = 4
+"""Evacuations from one node."""
+PAUSE = 20
+"""Seconds before a failed request is repeated."""
+CONFIRM = "openstack compute service set --disable --disable-reason '{}' {} nova-compute"
+
+
+class Recovery:
+    """The work of the active controller."""
+
+    def __init__(self, settings: Record, nova: Nova, pings: Pings, switch: Callable[[str, str], Future[str]]) -> None:
+        self._settings, self._nova, self._pings, self._switch = settings, nova, pings, switch
+        self._switching: dict[str, tuple[str, Future[str]]] = {}
+        self._errors: dict[tuple[str, str], tuple[float, str]] = {}
+        """By node or server, and action: the time and the text of the last failure."""
+        self._returned: dict[str, str] = {}
+        """By node: `updated_at` at its return. A new stage sets that too, so only a change proves a report."""
+        self._calm_until = 0.0
+        self.is_busy = False
+        """Whether the next round should follow at once."""
+
+    def round(self) -> list[str]:
+        """Takes the next step for each node. Returns a sentence about each that isn't healthy. Raises Failed."""
+        self.is_busy, found = False, []
+        services = {name: each for name, each in self._nova.services().items() if name in self._pings.missed}
+        watched = {name: each for name, each in services.items() if not is_left_alone(each)}
+        for name, service in services.items():
+            if service["disabled_reason"] != self._switching.get(name, (None,))[0]:
+                self._switching.pop(name, None)  # an operator has intervened; an old "off" proves nothing later
+            try:
+                if name in watched and (state := self._step(name, service, watched)):
+                    found.append(f"Compute node {name} {state}")
+            except Failed as error:
+                found.append(f"The recovery of {name} waits: {error}")
+        return found
+
+    def _step(self, name: str, service: Record, watched: Mapping[str, Record]) -> str:
+        stage, updated = service["disabled_reason"], service["updated_at"]
+        is_alive, is_dead = self._pings.answers(name), self._pings.missed[name] >= self._settings["after"]
+        if stage != stages.RETURNING:
+            self._returned.pop(name, None)
+        if stage == stages.FENCING:
+            if is_dead or name in self._switching:
+                return self._fence(name, service)
+            return self._enter(service, stages.RETURNING) if is_alive else "is silent."
+        if stage in stages.STOPPED:
+            return self._evacuate(name, service, is_dead=is_dead, is_alive=is_alive)
+        if is_dead and age(updated) > REPORT:
+            obstacle = self._why_not_fence(name, watched)
+            return f"is silent, but isn't fenced: {obstacle}" if obstacle else self._enter(service, stages.FENCING)
+        if stage != stages.RETURNING:
+            return ""
+        if self._returned.setdefault(name, updated) != updated and is_alive:
+            return self._enable(name, service)
+        return "has returned. It is enabled when nova-compute runs."
+
+    def _why_not_fence(self, name: str, watched: Mapping[str, Record]) -> str:
+        missed, force = self._pings.missed, f"To fence it: {CONFIRM.format(stages.FENCING, name)}"
+        if name not in self._pings.seen:
+            return f"it hasn't answered since the start of the monitor. {force}"
+        silent = [each for each in watched if missed[each] > 1 and abs(missed[each] - missed[name]) < TOGETHER]
+        if len(silent) > self._settings["at_most"]:
+            self._calm_until = time.monotonic() + CALM
+            return f"{len(silent)} nodes are silent together, so the network may have failed. {force}"
+        if time.monotonic() < self._calm_until:
+            return "other nodes have just returned."
+        if all(each.obstacle for each in self._servers(name)):
+            return "it has no server that could move."
+        return ""
+
+    def _fence(self, name: str, service: Record) -> str:
+        if self._has_switched(name, service, "off"):
+            return self._enter(service, stages.FENCED)
+        if error := self._error(name, "off"):
+            return (
+                f"can't be fenced, so its servers stay: {error}. Make sure that it has no power, then run: "
+                + CONFIRM.format(stages.FENCED, name)
+            )
+        return "is being fenced."
+
+    def _evacuate(self, name: str, service: Record, *, is_dead: bool, is_alive: bool) -> str:
+        left = self._servers(name)
+        if is_alive and not any(each.is_moving for each in left):
+            return self._enter(service, stages.RETURNING)
+        moving = sum(each.is_moving and not each.is_stuck for each in left)
+        due = [each for each in left if is_dead and each.is_due and self._may_try(each.record["id"], "evacuate")]
+        for server in sorted(due, key=lambda each: -each.priority)[: max(0, AT_ONCE - moving)]:
+            self._request(server)
+        if moving or due:
+            self.is_busy = True
+        elif is_dead and service["disabled_reason"] == stages.FENCED and self._has_switched(name, service, "on"):
+            return self._enter(service, stages.SWITCHED_ON)
+        waiting = servers.listed({each.record["id"]: self._state(each) for each in left})
+        error = self._error(name, "on")
+        return "was fenced." + (error and f" It stays off: {error}.") + (waiting and f" Down with it: {waiting}.")
+
+    def _request(self, server: Server) -> None:
+        key = server.record["id"], "evacuate"
+        try:
+            self._nova.act(server.record, "evacuate")
+        except Failed as error:
+            self._errors[key] = time.monotonic(), str(error)
+        else:
+            self._errors.pop(key, None)
+            print(f"{server.record[servers.HOST]}: evacuation of {key[0]} requested", file=sys.stderr)
+
+    def _state(self, server: Server) -> str:
+        if server.is_moving:
+            return "evacuation stuck, see docs/evacuation.md" if server.is_stuck else "evacuating"
+        if reason := server.obstacle or self._error(server.record["id"], "evacuate"):
+            return reason
+        if server.attempts:
+            return "no other node fits" if server.attempts[0]["status"] == servers.NO_ROOM else "evacuation failed"
+        return "evacuating"
+
+    def _enable(self, name: str, service: Record) -> str:
+        """Nova resumes no server in ERROR. One that has reached a target stays so: its ports and volumes have moved."""
+        for server in self._servers(name):
+            if server.has_failed and all(each["status"] == servers.NO_ROOM for each in server.attempts):
+                self._nova.act(server.record, "reboot", type="HARD")
+        self._nova.enable(service)
+        self._errors = {key: error for key, error in self._errors.items() if key[0] != name}
+        print(f"{name}: enabled", file=sys.stderr)
+        return ""
+
+    def _enter(self, service: Record, stage: str) -> str:
+        self._nova.set_stage(service, stage)
+        self.is_busy = True
+        return f'is disabled in Nova as "{stage}".'
+
+    def _has_switched(self, name: str, service: Record, action: str) -> bool:
+        """Begins or follows a change of the power state. A slow BMC delays no other node."""
+        if name not in self._switching:
+            if not self._may_try(name, action):
+                return False
+            self._switching[name] = service["disabled_reason"], self._switch(name, action)
+        if not self._switching[name][1].done():
+            self.is_busy |= not self._error(name, action)
+            return False
+        self._errors.pop((name, action), None)
+        if error := self._switching.pop(name)[1].result():
+            self._errors[name, action] = time.monotonic(), error
+        return not error
+
+    def _may_try(self, subject: str, action: str) -> bool:
+        return not self._error(subject, action) or time.monotonic() - self._errors[subject, action][0] > PAUSE
+
+    def _error(self, subject: str, action: str) -> str:
+        return self._errors.get((subject, action), (0, ""))[1]
+
+    def _servers(self, name: str) -> list[Server]:
+        """Reads the evacuations first, because Nova ends one after it has changed the server's host."""
+        evacuations = self._nova.evacuations(name)
+        own = (each for each in self._nova.servers(host=name) if each.get(servers.HOST) == name)
+        return [Server(each, self._settings["shared_disks"], evacuations.get(each["id"], ())) for each in own]

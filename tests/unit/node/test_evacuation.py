@@ -1,0 +1,275 @@
+"""The recovery of a compute node, with a model of Nova and of the nodes. tests/lab has the real ones."""
+
+import subprocess
+import sys
+import time
+from concurrent.futures import Future
+from datetime import UTC, datetime
+from types import SimpleNamespace
+from unittest import mock
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from quorate.live import protection
+from quorate.node.evacuation import daemon, nova, power, recovery, stages
+from quorate.node.evacuation.pings import Pings
+from quorate.node.evacuation.servers import HOST, OPT_OUT, PRIORITY, STATE, TASK
+from quorate.node.evacuation.survey import survey
+from quorate.node.shared.errors import Failed
+
+NODES = ("cmp1", "cmp2", "cmp3")
+
+
+class Cloud:
+    """All servers begin on cmp1, and move to cmp3 in `TAKES` seconds. Each change of a service sets `updated_at`."""
+
+    TAKES, BOOT = 15, 20
+
+    def __init__(self, **servers):
+        self.now, self.settings = time.time(), {"after": 10, "at_most": 1, "shared_disks": True}
+        usual = {HOST: "cmp1", STATE: "active", TASK: None, "metadata": {}, "image": "i", "flavor": {"ephemeral": 0}}
+        self.records = {name: usual | {"id": name} | own for name, own in (servers or {"a": {}}).items()}
+        self.nodes = {name: {"host": name, "state": "up"} for name in NODES}
+        self.pings, self.moves, self.switched = Pings(dict.fromkeys(NODES, ())), [], []
+        self.cut, self.mute, self.broken = set(), set(), set()
+        self.up_at, self.has_started, self.running = 0, True, set(self.records)
+        for each in self.nodes.values():
+            self.enable(each)
+        self.fail_over()
+        self.run(1)
+
+    def fail_over(self):
+        self.recovery = recovery.Recovery(self.settings, self, self.pings, self.switch)
+
+    def run(self, seconds):
+        clock = SimpleNamespace(time=lambda: self.now, monotonic=lambda: self.now)
+        with mock.patch.object(nova, "time", clock), mock.patch.object(recovery, "time", clock):
+            for _ in range(seconds):
+                self.tick()
+                said = self.recovery.round()
+        return " ".join(said)
+
+    def tick(self):
+        self.now += 1
+        answering = set(NODES) - self.cut - ({"cmp1"} if self.now < self.up_at else set())
+        if "cmp1" in answering and not self.has_started and self.stage not in stages.BARRED:
+            self.has_started = True
+            self.running = {each["id"] for each in self.servers(host="cmp1", vm_state="active")}
+        for name in answering - self.mute - (set() if self.has_started else {"cmp1"}):
+            self.nodes[name]["updated_at"] = self.stamp()
+        self.pings.seen |= answering
+        self.pings.missed = {name: 0 if name in answering else count + 1 for name, count in self.pings.missed.items()}
+        for move in self.moves:
+            assert move["status"] == "error" or move["server"] not in self.running, "it runs twice"
+            if move["status"] == "accepted" and self.now >= move["end"]:
+                move["status"] = "done"
+                self.records[move["server"]] |= {HOST: "cmp3", STATE: "active", TASK: None}
+
+    def stamp(self):
+        return datetime.fromtimestamp(self.now, UTC).replace(tzinfo=None).isoformat()
+
+    def set_power(self, action):
+        if action == "off":
+            self.up_at, self.has_started, self.running = float("inf"), False, set()
+        elif "supply" not in self.broken:
+            self.up_at = min(self.up_at, self.now + self.BOOT)
+
+    def switch(self, name, action):
+        assert name == "cmp1"
+        if "bmc" not in self.broken:
+            self.switched.append(action)
+            self.set_power(action)
+        (result := Future()).set_result("timed out" if "bmc" in self.broken else "")
+        return result
+
+    @property
+    def stage(self):
+        return self.nodes["cmp1"]["disabled_reason"]
+
+    @property
+    def moved(self):
+        return [each["server"] for each in self.moves if each["status"] == "done"]
+
+    def services(self):
+        return {name: dict(each) for name, each in self.nodes.items()}
+
+    def servers(self, host=None, vm_state=None):
+        records = self.records.values()
+        return [dict(each) for each in records if host in (None, each[HOST]) and vm_state in (None, each[STATE])]
+
+    def evacuations(self, host):
+        return {name: [dict(each) for each in self.moves[::-1] if each["server"] == name] for name in self.records}
+
+    def set_stage(self, service, stage):
+        if "database" in self.broken:
+            raise Failed("compute doesn't answer")
+        self.nodes[service["host"]] |= {"status": "disabled", "disabled_reason": stage, "updated_at": self.stamp()}
+
+    def enable(self, service):
+        assert self.has_started, "the scheduler would choose a node without nova-compute"
+        self.nodes[service["host"]] |= {"status": "enabled", "disabled_reason": None}
+
+    def act(self, server, action, **_):
+        record, is_full = self.records[server["id"]], "room" in self.broken
+        if action == "reboot":
+            record[STATE] = "active"
+            self.running.add(server["id"])
+            return
+        assert self.stage in stages.STOPPED and not record[TASK]
+        record |= {STATE: "error"} if is_full else {TASK: "rebuilding"}
+        move = {"server": server["id"], "created_at": self.stamp(), "end": self.now + self.TAKES}
+        self.moves.append(move | {"status": "error" if is_full else "accepted"})
+
+
+def test_an_isolated_node_is_fenced_evacuated_and_enabled_again():
+    cloud = Cloud()
+    cloud.cut = {"cmp1"}
+    assert not cloud.run(9)
+    assert "was fenced" in cloud.run(60)
+    assert (cloud.switched, cloud.moved) == (["off", "on"], ["a"])
+    cloud.cut = set()
+    assert not cloud.run(5)
+    assert cloud.stage is None
+
+
+def test_some_servers_wait_and_the_others_move_by_priority():
+    cloud = Cloud(
+        late={"image": "", "metadata": {PRIORITY: "high"}},
+        early={"image": "", "metadata": {PRIORITY: "5"}},
+        local={},
+        scratch={"image": "", "flavor": {"ephemeral": 1}},
+        stopped={"image": "", STATE: "stopped"},
+        broken={"image": "", STATE: "error"},
+        migrating={"image": "", TASK: "migrating"},
+        private={"image": "", "encrypted": True},
+        out={"image": "", "metadata": {OPT_OUT: "No"}},
+    )
+    cloud.settings["shared_disks"] = False
+    found = protection.interpret({"problems": [], "servers": survey(cloud.settings, cloud, cloud.pings, lambda _: "")})
+    assert found.summary.startswith("2 of 7 running servers survive")
+    assert found.warnings[0].endswith(
+        ": local, scratch (local disk); migrating (task migrating); private (encrypted volume)."
+    )
+    cloud.cut = {"cmp1"}
+    assert "local, scratch (local disk); stopped (state stopped)" in cloud.run(60)
+    assert cloud.moved == ["early", "late"]
+
+
+@pytest.mark.parametrize(
+    ("change", "said"),
+    [
+        (lambda cloud: (cloud.cut.clear(), cloud.mute.update(NODES)), ""),
+        (lambda cloud: cloud.cut.add("cmp2"), "2 nodes are silent together"),
+        (lambda cloud: cloud.pings.seen.clear(), "hasn't answered since the start"),
+        (lambda cloud: cloud.records.clear(), "no server that could move"),
+        (lambda cloud: cloud.set_stage({"host": "cmp1"}, None), ""),
+        (lambda cloud: cloud.broken.add("database"), "waits"),
+    ],
+)
+def test_no_needless_fencing(change, said):
+    cloud = Cloud()
+    cloud.cut = {"cmp1"}
+    change(cloud)
+    assert said in cloud.run(400)
+    assert not cloud.switched and not cloud.moves
+
+
+def test_the_last_node_to_return_from_a_common_failure_gets_time():
+    cloud = Cloud()
+    cloud.cut = set(NODES)
+    cloud.run(100)
+    cloud.cut = {"cmp1"}
+    assert "just returned" in cloud.run(50)
+    assert "was fenced" in cloud.run(20)
+
+
+def test_a_dead_bmc_needs_an_operator():
+    cloud = Cloud()
+    found = protection.interpret({"problems": [], "servers": survey(cloud.settings, cloud, cloud.pings, lambda _: "x")})
+    assert found.unprotected == {"a": "fencing fails"} and "cmp1 fails: x" in found.missing[0]
+    cloud.broken = {"bmc"}
+    cloud.set_power("off")
+    assert f"--disable-reason '{stages.FENCED}' cmp1" in cloud.run(100)
+    assert not cloud.moves
+    cloud.set_stage({"host": "cmp1"}, stages.FENCED)
+    assert "It stays off: timed out" in cloud.run(30)
+    assert cloud.moved == ["a"]
+
+
+def test_a_server_moves_when_there_is_room():
+    cloud = Cloud()
+    cloud.broken = {"room", "supply"}
+    cloud.set_power("off")
+    assert "a (no other node fits)" in cloud.run(200)
+    assert len(cloud.moves) == 3
+    cloud.broken.remove("room")
+    cloud.run(100)
+    assert cloud.moved == ["a"]
+
+
+def test_a_stuck_evacuation_is_repeated_only_after_a_reset():
+    cloud = Cloud()
+    cloud.TAKES, cloud.broken = 10**6, {"supply"}
+    cloud.set_power("off")
+    assert "a (evacuation stuck" in cloud.run(700)
+    assert len(cloud.moves) == 1
+    cloud.TAKES = 5
+    cloud.records["a"] |= {STATE: "error", TASK: None}
+    cloud.run(10)
+    assert cloud.moved == ["a"]
+
+
+EVENTS = ("off", "on", "controller", "cmp1", "cmp2", "bmc", "room", "supply", "database")
+
+
+@settings(max_examples=200, derandomize=True, deadline=None, database=None)
+@given(st.lists(st.tuples(st.sampled_from(EVENTS), st.integers(1, 25)), min_size=4, max_size=14))
+def test_each_server_runs_at_most_once_and_at_last_once(history):
+    cloud = Cloud(**{name: {} for name in "abcdef"})
+    for event, seconds in history:
+        if event in ("off", "on"):
+            cloud.set_power(event)
+        elif event == "controller":
+            cloud.fail_over()
+        else:
+            (cloud.cut if event in NODES else cloud.broken).symmetric_difference_update({event})
+        cloud.run(seconds)
+    cloud.cut, cloud.broken = set(), set()
+    cloud.set_power("on")
+    assert not cloud.run(120)
+    assert sorted([*cloud.moved, *cloud.running]) == [*"abcdef"]
+
+
+@pytest.mark.parametrize(
+    ("agents", "is_off"),
+    [("true false", True), ("false", False), ("false true true", True), ("false true false", False)],
+)
+def test_a_node_is_off_by_its_bmc_or_by_all_outlets(agents, is_off):
+    devices = [{"program": each, "options": {}, "limit": 30} for each in agents.split()]
+    assert (not power.switch(devices, "off")) == is_off
+
+
+def test_only_an_own_address_makes_a_controller_active():
+    assert daemon.has_address("127.0.0.1")
+    assert not daemon.has_address("127.255.255.255")
+
+
+PINGS = """
+import subprocess
+from quorate.node.evacuation.pings import Pings
+for words in ("link set lo up", "link add v0 up type veth peer v1", "link set v1 up", "addr add 192.0.2.1/24 dev v0"):
+    subprocess.run(["ip", *words.split()], check=True)
+dead = {f"dead{n}": [f"192.0.2.{n}"] for n in range(2, 250)}
+pings = Pings(dead | {f"alive{n}": ["198.51.100.1", f"127.1.{n // 200}.{n % 200}"] for n in range(50)})
+for _ in range(2):
+    pings.round()
+print(sum(map(pings.answers, pings.missed)), pings.missed["dead2"])
+"""
+
+
+def test_one_link_is_enough_and_dead_nodes_silence_no_others():
+    if subprocess.run(["unshare", "--net", "true"]).returncode:
+        pytest.skip("NOT RUN: a network namespace needs root")
+    assert subprocess.check_output(["unshare", "--net", sys.executable, "-c", PINGS], text=True) == "50 2\n"
