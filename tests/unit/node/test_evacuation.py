@@ -273,3 +273,20 @@ def test_one_link_is_enough_and_dead_nodes_silence_no_others():
     if subprocess.run(["unshare", "--net", "true"]).returncode:
         pytest.skip("NOT RUN: a network namespace needs root")
     assert subprocess.check_output(["unshare", "--net", sys.executable, "-c", PINGS], text=True) == "50 2\n"
+
+
+def test_a_failed_survey_drops_the_old_count_and_asks_no_bmc(monkeypatch, capsys):
+    cloud, asked = Cloud(), []
+    monkeypatch.setattr(daemon, "Nova", lambda *_: cloud)
+    monkeypatch.setattr(power, "call", lambda device, _: asked.append(device) or "")
+    for pause in ("UNHEALTHY", "SURVEY_PAUSE"):
+        monkeypatch.setattr(daemon, pause, 0)
+    own = {"address": "127.0.0.1", "addresses": {}, "devices": {name: [name] for name in NODES}}
+    program = daemon.Daemon(cloud.settings | own, "", "")
+    program.pings = cloud.pings
+    program.survey()
+    assert (program._survey["running"], len(asked)) == (1, 3)
+    cloud.servers = mock.Mock(side_effect=Failed("block-storage doesn't answer"))
+    program.survey()
+    assert (program._survey, len(asked)) == (None, 3)
+    assert "block-storage doesn't answer" in capsys.readouterr().err

@@ -18,7 +18,7 @@ from typing import Any
 from quorate.node.evacuation import power
 from quorate.node.evacuation.nova import Nova, Record
 from quorate.node.evacuation.pings import Pings
-from quorate.node.evacuation.recovery import REPORT, Recovery
+from quorate.node.evacuation.recovery import OVERDUE, Recovery
 from quorate.node.evacuation.survey import survey
 from quorate.node.shared.errors import Failed
 
@@ -50,7 +50,7 @@ class Daemon:
         problems: list[str] = []
         after, due = self._settings["after"], 0.0
         while has_address(self._settings["address"]):
-            if time.monotonic() > due or any(0 <= each - after <= REPORT for each in self.pings.missed.values()):
+            if time.monotonic() > due or any(0 <= each - after <= OVERDUE for each in self.pings.missed.values()):
                 before = problems
                 try:
                     problems = recovery.round()
@@ -70,13 +70,17 @@ class Daemon:
         time.sleep(BUSY)
 
     def survey(self) -> None:
-        """Makes one survey, and pauses. `recover` reports a failure of Nova."""
+        """Makes one survey, and pauses."""
         time.sleep(UNHEALTHY)
         if has_address(self._settings["address"]):
             self._changed.clear()
             began = time.monotonic()
-            with contextlib.suppress(Failed):
+            try:
                 self._survey = survey(self._settings, Nova(self._settings, self._password), self.pings, self._test)
+            except Failed as error:
+                self._survey = None
+                print(f"The protected servers can't be counted: {error}", file=sys.stderr)
+            else:
                 self._changed.wait(max(SURVEY_PAUSE, SURVEY_FACTOR * (time.monotonic() - began)))
 
     def _switch(self, name: str, action: str) -> Future[str]:

@@ -21,7 +21,7 @@ from quorate.node.evacuation.pings import Pings
 from quorate.node.evacuation.servers import Server
 from quorate.node.shared.errors import Failed
 
-REPORT = 12
+OVERDUE = 12
 """Seconds after which a report of nova-compute is overdue. It sends one every 10 s, through any controller."""
 TOGETHER = 300
 """Nodes that fall silent within so many seconds may have a common cause."""
@@ -31,7 +31,7 @@ AT_ONCE = 4
 """Evacuations from one node."""
 PAUSE = 20
 """Seconds before a failed request is repeated."""
-CONFIRM = "openstack compute service set --disable --disable-reason '{}' {} nova-compute"
+SET_STAGE = "openstack compute service set --disable --disable-reason '{}' {} nova-compute"
 
 
 class Recovery:
@@ -74,7 +74,7 @@ class Recovery:
             return self._enter(service, stages.RETURNING) if is_alive else "is silent."
         if stage in stages.STOPPED:
             return self._evacuate(name, service, is_dead=is_dead, is_alive=is_alive)
-        if is_dead and age(updated) > REPORT:
+        if is_dead and age(updated) > OVERDUE:
             obstacle = self._why_not_fence(name, watched)
             return f"is silent, but isn't fenced: {obstacle}" if obstacle else self._enter(service, stages.FENCING)
         if stage != stages.RETURNING:
@@ -84,7 +84,7 @@ class Recovery:
         return "has returned. It is enabled when nova-compute runs."
 
     def _why_not_fence(self, name: str, watched: Mapping[str, Record]) -> str:
-        missed, force = self._pings.missed, f"To fence it: {CONFIRM.format(stages.FENCING, name)}"
+        missed, force = self._pings.missed, f"To fence it: {SET_STAGE.format(stages.FENCING, name)}"
         if name not in self._pings.seen:
             return f"it hasn't answered since the start of the monitor. {force}"
         silent = [each for each in watched if missed[each] > 1 and abs(missed[each] - missed[name]) < TOGETHER]
@@ -103,7 +103,7 @@ class Recovery:
         if error := self._error(name, "off"):
             return (
                 f"can't be fenced, so its servers stay: {error}. Make sure that it has no power, then run: "
-                + CONFIRM.format(stages.FENCED, name)
+                + SET_STAGE.format(stages.FENCED, name)
             )
         return "is being fenced."
 

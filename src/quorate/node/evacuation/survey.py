@@ -14,11 +14,11 @@ AT_ONCE = 8
 
 def survey(settings: Record, nova: Nova, pings: Pings, test: Callable[[str], str]) -> dict[str, Any]:
     """The number of `running` servers, the `unprotected` ones, and the errors of `fencing`. Raises Failed."""
+    services, running = nova.services(), nova.servers(vm_state="active")  # first, so a retry logs in to no BMC
     answering = [name for name in pings.missed if pings.answers(name)]
     with ThreadPoolExecutor(AT_ONCE) as pool:
         errors = dict(zip(answering, pool.map(test, answering), strict=True))
     errors = {name: error for name, error in errors.items() if error and pings.answers(name)}
-    services = nova.services()
     targets = {name for name, each in services.items() if (each["status"], each.get("state")) == ("enabled", "up")}
 
     def of_node(name: str) -> str:
@@ -34,7 +34,7 @@ def survey(settings: Record, nova: Nova, pings: Pings, test: Callable[[str], str
 
     reasons = {
         each["id"]: servers.Server(each, settings["shared_disks"]).obstacle or of_node(each[servers.HOST])
-        for each in nova.servers(vm_state="active")
+        for each in running
     }
     return {
         "running": len(reasons),
