@@ -178,13 +178,21 @@ def test_an_earlier_reboot_does_not_undo_off(agent: Agent) -> None:
     assert agent("off").returncode == 0
     agent.reachable.touch()
     await_that(lambda: subprocess.run(["pgrep", "--full", agent.script], capture_output=True).returncode)
-    assert agent.actions()[-1] == "off"
+    assert not agent.switched_on.exists()
 
 
-@pytest.mark.parametrize("action", ["off", "monitor", "status", "metadata"])
-def test_other_actions_are_those_of_fence_ipmilan(agent: Agent, action: str) -> None:
+def test_off_needs_one_session_and_fails_while_the_node_is_on(agent: Agent) -> None:
     agent.status.write_text("2")
-    assert agent(action).returncode == (2 if action == "off" else 0)
+    (broken := agent.requests.with_name("broken")).touch()
+    assert agent("off").returncode == 2
+    broken.unlink()
+    assert agent("off").returncode == 0
+    assert agent.actions() == ["off"]
+
+
+@pytest.mark.parametrize("action", ["monitor", "status", "metadata"])
+def test_other_actions_are_those_of_fence_ipmilan(agent: Agent, action: str) -> None:
+    assert agent(action).returncode == 0
     assert agent.actions() == [action]
     assert not agent.requests.exists()
 

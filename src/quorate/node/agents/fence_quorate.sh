@@ -89,6 +89,7 @@ wanted=/run/quorate-switch-on-$ip
 if [ "$action" = off ]; then
     rm -f "$wanted"
     flock --wait "${power_timeout:-20}" "$wanted.lock" true
+    (switch_off_at_once 2>/dev/null &) | read -r _ && exit
 fi
 if [ "$action" != reboot ]; then
     printf %s "$options" | "$agent"
