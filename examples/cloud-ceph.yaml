@@ -13,7 +13,7 @@ services:
   identity:
   image:
   placement:
-  compute: # Nova
+  compute: {evacuate: true} # Nova; servers restart on another node if theirs fails
   network: # Neutron with OVN
     provider_networks: # for routers and floating IPs; in the lab, this machine is 198.19.0.1 on the first one
       public: {nic: ext0, on: [cmp1, cmp2, ctl3]} # three gateways: the last of two wouldn't take over

@@ -60,7 +60,7 @@ services:
   database: {on: [ctl1, ctl2], size: 50GiB, vip: 10.20.0.20, backup: {to: /srv/backup}}
   messaging:
   identity:
-  image: {on: [ctl1, ctl2], size: 500GiB}
+  image: {on: [ctl2, ctl3], size: 500GiB} # 6. so a volume waits for its fencing
 
 waivers: # a fire takes a node together with its BMC: whether it is off, then only a person can say
   - finding: fencing-together

@@ -65,6 +65,6 @@ services:
 
 waivers: # a fire takes a node together with its BMC: whether it is off, then only a person can say
   - finding: fencing-together
-    where: [north, n1, south, s1, stairwell, w1]
+    where: [north, n1, south, s1]
     because: "the operator on duty confirms a burnt room (runbook 7, rehearsed each quarter)"
     until: 2027-06-30

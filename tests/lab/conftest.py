@@ -235,7 +235,9 @@ def _replace_other_labs(site: Site, *options: str) -> None:
 
 def lab(file: Path, example: Path, *options: str) -> Iterator[Site]:
     """A lab for an example. Stops any other lab first."""
-    file.write_text(f"{example.read_text().partition('objectives:')[0]}{OBJECTIVES}")
+    text = example.read_text().partition("objectives:")[0]
+    of_servers = "}, servers: {downtime: 300s}}" if "evacuate: true" in text else "}}"
+    file.write_text(text + OBJECTIVES.replace("}}", of_servers))
     site = Site(file)
     try:
         _replace_other_labs(site, *options)

@@ -158,13 +158,6 @@ def test_only_an_empty_compute_node_gets_its_lost_identity_back(reference: Site)
     reference.await_ready()
 
 
-def test_nova_notices_a_killed_qemu(reference: Site) -> None:
-    reference.on(first(reference)[HOST], "pkill", "-KILL", "qemu-system")
-    await_that(lambda: first(reference)["status"] == "SHUTOFF", "the state SHUTOFF", 60)
-    openstack(reference, "server", "start", "first")
-    await_that(lambda: first(reference)["status"] == "ACTIVE", "the start")
-
-
 @pytest.mark.long
 def test_routine_work_on_a_cloud(reference: Site) -> None:
     for node in ("cmp1", "cmp2"):

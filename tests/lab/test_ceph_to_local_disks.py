@@ -10,7 +10,7 @@ from .test_total_loss import openstack
 @pytest.mark.long
 @pytest.mark.timeout(3600)
 def test_local_disks_move_with_their_server(reference: Site) -> None:
-    with changed(reference, "  compute:", "  compute: {disks: local}"):
+    with changed(reference, "compute: {", "compute: {disks: local, "):
         assert "from Ceph, but it has servers: 1" in reference.quorate("apply", status=1).stderr
         openstack(reference, "server", "delete", "--wait", "first")
         reference.quorate("apply")

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from quorate.drill.faults import overlap
-from quorate.lab import Lab
+from quorate.lab import DropSpec, Lab
 from quorate.lab.container import HIERARCHIES
 from quorate.services import front
 from quorate.services.blocks import node_programs
@@ -58,6 +58,30 @@ def test_two_servers_get_their_data_at_once(galera: Site) -> None:
 def test_a_stalled_transfer_is_repeated(galera: Site) -> None:
     galera.await_ready()
     transfers.assert_a_stalled_transfer_is_repeated(galera, NODES)
+    make_ready(galera)
+
+
+def test_an_isolated_node_gives_up_the_address_and_it_moves_without_fencing(galera: Site) -> None:
+    def owners() -> list[str]:
+        return [each for each in NODES if " secondary " in galera.on(each, "ip", "-4", "address")]
+
+    galera.await_ready()
+    (old,), machines = owners(), Lab(galera.state / "lab")
+    pairs = [pair for each in NODES if each != old for pair in ((old, each), (each, old))]
+    machines.break_bmc(old, "dead")
+    try:
+        machines.drop(
+            [DropSpec(network=net, sender=a, receiver=b) for net in ("management", "storage") for a, b in pairs]
+        )
+        await_that(lambda: {*owners()} - {old}, "the new owner")
+        (new,) = owners()
+        log = ("journalctl", "--quiet", "--output=short-unix", "--lines=1", "--grep")
+        taken = galera.on(new, *log, "Result of start operation for database-address")
+        assert float(galera.on(old, *log, "gave up").split()[0]) < float(taken.split()[0]) - 0.1
+    finally:
+        machines.repair_bmc(old)
+        galera.on(next(each for each in NODES if each != old), "stonith_admin", "--reboot", old, check=False)
+        machines.drop(())
     make_ready(galera)
 
 

@@ -13,9 +13,8 @@ from typing import Any
 import pytest
 
 from quorate.credentials.secrets import Secrets
-from quorate.drill.judgement.addresses import SERVER
 from quorate.drill.probes.block_storage import BLOCKS
-from quorate.drill.server.first import HOST
+from quorate.drill.server.first import HOST, ROW
 
 from .conftest import EXAMPLES, QUORATE, Site, await_that, lab
 from .test_total_loss import openstack
@@ -45,7 +44,7 @@ def cloud(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         yield Site(Path(there))
         return
     example = tmp_path_factory.mktemp("cloud") / "example.yaml"
-    text = (EXAMPLES / "cloud.yaml").read_text()
+    text = (EXAMPLES / "cloud.yaml").read_text().replace("# Nova\n", "\n    evacuate: true\n")
     example.write_text(text.replace(" {store: drbd, size: 4GiB}", WITH_BACKUPS))
     secrets = Secrets(example.with_name("lab.quorate") / "secrets")
     secrets.create(())
@@ -69,7 +68,7 @@ def test_a_server_and_its_volume_survive_a_power_cut(cloud: Site, node: str) -> 
     print(f"power cut of {node}: {seen}")
     assert report["lost"] == 0
     assert report["services"]["block-storage"]["clients"]["outcomes"]["refused"] == 0
-    assert node == "all" or seen[SERVER] < SILENCE
+    assert node == "all" or seen[ROW] < SILENCE
 
 
 def _longest(service: Any) -> float:
@@ -109,6 +108,33 @@ def test_a_server_starts_again_with_its_node(cloud: Site) -> None:
     cloud.await_ready()
 
 
+def test_a_server_on_volumes_is_evacuated_and_one_with_a_local_disk_waits(cloud: Site) -> None:
+    def show(name: str) -> dict:
+        return json.loads(openstack(cloud, "server", "show", "-f", "json", name))
+
+    local, value = show("first"), ("-f", "value", "-c")
+    disks = ("--boot-from-volume=1", "--block-device=source_type=blank,destination_type=volume,volume_size=1")
+    like = (f"--{each}=first" for each in ("image", "flavor", "network", "security-group"))
+    openstack(
+        cloud, "server", "create", *like, *disks, "--use-config-drive", f"--host={local[HOST]}", "--wait", "moves"
+    )
+    port = openstack(cloud, "port", "list", "--server=moves", *value, "ID")
+    address = openstack(cloud, "floating", "ip", "create", f"--port={port}", *value, "floating_ip_address", "internet")
+    await_that(lambda: _written(cloud, address) > 3, "the server writes", 600)
+    assert cloud.json("status", status=None)["protection"]["unprotected"] == {local["id"]: "local disk"}
+    before = {each: _written(cloud, each) for each in (address, local["addresses"]["first"][-1])}
+    cloud.quorate("lab", "power", "off", local[HOST])
+    for each, last in before.items():
+        await_that(lambda each=each, last=last: _written(cloud, each) > last, "the server writes again", 900)
+        blocks = _get(cloud, f"{each}{BLOCKS}").split()
+        assert str(last) in blocks and len({*blocks}) == len(blocks)
+    moved = show("moves")
+    assert show("first")[HOST] == local[HOST] != moved[HOST]
+    cloud.await_ready(but="A failed action")
+    openstack(cloud, "server", "delete", "--wait", "moves")
+    openstack(cloud, "volume", "delete", *(each["id"] for each in moved["volumes_attached"]))
+
+
 def _written(cloud: Site, address: str) -> int:
     """The number of a server's last block; 0 without an answer."""
     return int(json.loads(_get(cloud, address) or "{}").get("written", 0))
@@ -116,7 +142,18 @@ def _written(cloud: Site, address: str) -> int:
 
 def _get(cloud: Site, place: str) -> str:
     """A server's answer; empty without one."""
-    curl = ("curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "30", f"http://{place}")
+    curl = (
+        "curl",
+        "--silent",
+        "--fail",
+        "--noproxy",
+        "*",
+        "--connect-timeout",
+        "3",
+        "--max-time",
+        "30",
+        f"http://{place}",
+    )
     command = [QUORATE, "lab", "run", "--file", cloud.file, "--", *curl]
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 

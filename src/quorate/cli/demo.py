@@ -14,9 +14,8 @@ from rich.console import Console
 from quorate.cli import converge, drill, first_server, lab
 from quorate.cli.drill_options import DEFAULTS, Options
 from quorate.cli.site import ClusterFile
-from quorate.drill.judgement.addresses import SERVER
 from quorate.drill.judgement.verdict import Verdict
-from quorate.drill.server.first import FirstServer
+from quorate.drill.server.first import ROW, FirstServer
 from quorate.services import block_storage, compute
 from quorate.services.identity import ADMIN_SECRET
 from quorate.site import DEFAULT_FILE, Site
@@ -80,7 +79,7 @@ def _next_steps(of_file: str, server: FirstServer | None) -> Iterator[tuple[str,
 
 def _seen_by_users(server: FirstServer, verdict: Verdict) -> Iterator[str]:
     yield f"\nWhen {' and '.join(verdict.nodes)} lost its power, the users of the first server waited at most"
-    yield f"  {_longest(verdict, SERVER)} for an answer at http://{server.address}"
+    yield f"  {_longest(verdict, ROW)} for an answer at http://{server.address}"
     if written := verdict.services.get(block_storage.NAME):
         lost = "not checked" if written.holding.lost is None else written.holding.lost
         yield f"  {_longest(verdict, block_storage.NAME)} for a write to its volume (acknowledged writes lost: {lost})"

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
 from quorate.cli import lab_bmcs
+from quorate.cluster.bmc import LAST_BMC
 from quorate.cluster.model import SSH_USER, Cluster, Host, Network, Services
 from quorate.design.model import Design, HostDesign
 from quorate.errors import InputError
@@ -101,7 +102,7 @@ def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[Mac
     """They have an image of their own. Their BMCs get free addresses, unless the cluster uses them."""
     software = _software(site.cluster, site.design.compute_hosts, bare=bare)
     taken = {each.address for node in site.cluster.nodes.values() for each in (node.bmc, *node.bmc.outlets.values())}
-    free = (address for address in map(bmcs.__getitem__, range(127, 0, -1)) if address not in taken)
+    free = (address for address in map(bmcs.__getitem__, range(LAST_BMC, 0, -1)) if address not in taken)
     for node, address in zip(site.cluster.compute_nodes.values(), free, strict=False):
         bmc = BmcSpec(address=address, user="admin", password_file=site.secrets.path(f"bmc-{node.name}"))
         yield MachineSpec(

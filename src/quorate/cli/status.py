@@ -47,7 +47,11 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
         whole = {"ready": not missing, "missing": missing, **dataclasses.asdict(state), "set_aside": unneeded}
         whole |= {"compute_nodes": found.compute_nodes}
         if servers := found.protection:
-            whole["protection"] = {"running": servers.running, "unprotected": servers.unprotected}
+            whole["protection"] = {
+                "running": servers.running,
+                "unprotected": servers.unprotected,
+                "racks": servers.racks,
+            }
         print(json.dumps({**whole, "warnings": found.warnings}, indent=2))
     else:
         show(site.design, state, missing, found.compute_nodes, found.protection)

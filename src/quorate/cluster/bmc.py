@@ -10,6 +10,8 @@ from quorate.cluster.schema_bmc import WrittenBmc, WrittenFenceDevice
 from quorate.cluster.worked import Worked
 
 BMC_NETWORK = IPv4Network("10.29.0.0/24")
+LAST_BMC = 127
+"""The host number of the first compute node's BMC in the lab. The others count down."""
 BMC_TIMEOUT, BMC_WAIT = timedelta(seconds=20), timedelta(seconds=2)
 """The defaults of fence_ipmilan."""
 

@@ -9,9 +9,9 @@ from datetime import date, timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import Any, TypeVar
 
-from quorate.cluster.bmc import work_out_bmc
+from quorate.cluster.bmc import LAST_BMC, work_out_bmc
 from quorate.cluster.ceph import work_out_ceph
-from quorate.cluster.evacuation import work_out_evacuation
+from quorate.cluster.evacuation import SERVERS, objective, work_out_evacuation
 from quorate.cluster.facility import Need, Waiver
 from quorate.cluster.facility_defaults import work_out_facility
 from quorate.cluster.findings import Path
@@ -119,6 +119,10 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         }
     )
     objectives = _objectives(worked, written.objectives, list(services.declared()))
+    of_servers = {}
+    if evacuation := services.compute and services.compute.evacuation:
+        of_servers[SERVERS] = objective(worked, written.objectives.get(SERVERS, WrittenObjective()), evacuation)
+    lab_bmcs = bool(evacuation) and not any(each.bmc.kind for each in nodes.values())
     virtual = {("networks", each.name): each.vip for each in networks.values()}
     virtual |= {("services", name): getattr(each, "vip", None) for name, each in services.declared().items()}
     taken = {vip.ip for path, vip in virtual.items() if vip and isinstance(worked.origins.get((*path, "vip")), str)}
@@ -133,12 +137,12 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         token=worked.choose(("token",), written.token, TOKEN, "longer than a busy node stalls"),
         disk_timeout=_disk_timeout(worked, written.disk_timeout, objectives.values()),
         services=services,
-        objectives=objectives,
+        objectives=objectives | of_servers,
         facility=work_out_facility(worked.origins, written.facility),
         ceph=work_out_ceph(worked, written.ceph),
         waivers=_waivers(worked, written.waivers),
         compute_nodes={
-            name: _compute_node(worked, FIRST_COMPUTE_NODE + index, name, node, networks)
+            name: _compute_node(worked, FIRST_COMPUTE_NODE + index, name, node, networks, lab_bmcs=lab_bmcs)
             for index, (name, node) in enumerate(written.compute_nodes.items())
         },
     )
@@ -241,11 +245,13 @@ def _in_facility(worked: Worked, path: Path, written: WrittenHost) -> dict[str, 
 
 
 def _compute_node(
-    worked: Worked, number: int, name: str, written: WrittenComputeNode, networks: dict[str, Network]
+    worked: Worked, number: int, name: str, written: WrittenComputeNode, networks: dict[str, Network], *, lab_bmcs: bool
 ) -> ComputeNode:
-    """A complete compute node."""
+    """A complete compute node. With `lab_bmcs`, its BMC has a default address, as those of the controllers have."""
     path, bmc = ("compute-nodes", name), None
-    if written.bmc.model_fields_set:
+    if lab_bmcs and (last := LAST_BMC - (number - FIRST_COMPUTE_NODE)) > FIRST_NODE + MOST_NODES:
+        bmc = work_out_bmc(worked, path, last, written.bmc)
+    elif written.bmc.model_fields_set:
         kind = written.bmc.kind
         worked.need((*path, "bmc", kind or "ipmi"), kind, "", "Write the BMC's address, or remove `bmc`.")
         bmc = work_out_bmc(worked, path, number, written.bmc)

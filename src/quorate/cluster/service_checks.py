@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from quorate.cluster.evacuation import SERVERS
 from quorate.cluster.findings import Path, Problem, Severity, quoted, repeated, suggestion
 from quorate.cluster.model import Api, Cluster, Database, Messaging, is_replicated
 from quorate.cluster.schema import DEPENDS_ON, WrittenCluster
@@ -210,9 +211,19 @@ def _compute_nodes_have_their_services(written: WrittenCluster, cluster: Cluster
 
 
 def _objectives_of_services(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
-    services = list(cluster.services.declared())
+    services = list(cluster.objectives)
     for name in written.objectives:
-        if name not in ("default", *services):
+        if name == SERVERS and written.services.compute:
+            if written.services.compute.evacuate is not None:
+                continue
+            what, todo = (
+                "servers have an objective, but stop with their node",
+                "Write `evacuate: true` under `compute`.",
+            )
+            yield Problem(
+                "impossible-objective", ("objectives", name), what, todo=todo, also=(("services",),), at_key=True
+            )
+        elif name not in ("default", *services):
             yield Problem(
                 "undeclared-service",
                 ("objectives", name),

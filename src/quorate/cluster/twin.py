@@ -54,7 +54,7 @@ def twin(text: bytes, source: str) -> Twin:
     document = yaml.load(decode(text))
     changes = twin_hosts.select(document, loaded, MOST_NODES - len(cluster.nodes))
     changes += [why for why, path in edits if _remove(document, path)]
-    changes += twin_bmcs.adapt(document["nodes"], cluster)
+    changes += twin_bmcs.adapt(document, cluster)
     if not changes:
         return Twin(decode(text), ())
     written = io.StringIO()

@@ -19,11 +19,12 @@ LAB = "lab"
 _NO_AGENT = dict.fromkeys(("agent", "package", "options"))
 
 
-def adapt(nodes: Any, cluster: Cluster) -> Iterator[str]:
-    """Changes the section `nodes` of the file. Yields a sentence for each difference."""
+def adapt(document: Any, cluster: Cluster) -> Iterator[str]:
+    """Changes the hosts of the file. Yields a sentence for each difference."""
     network, taken = _network(cluster), {node.bmc.address for node in cluster.nodes.values()}
     taken |= {default_address(FIRST_NODE + index) for index in range(len(cluster.nodes))}
     free = (each for each in (network or BMC_NETWORK).hosts() if each not in taken)
+    nodes = document["nodes"]
     has_redfish = any(node.bmc.redfish for node in cluster.nodes.values())
     for number, (name, node) in enumerate(cluster.nodes.items(), FIRST_NODE):
         written = (isinstance(nodes, dict) and (nodes.get(name) or {}).get("bmc")) or {}
@@ -39,6 +40,17 @@ def adapt(nodes: Any, cluster: Cluster) -> Iterator[str]:
         for outlet, ip in zip(node.bmc.outlets, free, strict=False):
             if _set(written["outlets"][outlet], _NO_AGENT | lab_outlet(ip)):
                 yield f"outlet {outlet} of {name} is one of the lab"
+    compute_nodes = document.get("compute-nodes") if cluster.evacuation else None
+    for name, body in list(compute_nodes.items()) if isinstance(compute_nodes, dict) else ():
+        written = (body or {}).get("bmc") or {}
+        own = {key: written[key] for key in ("via", "power", "timeout", "wait") if key in written}
+        outlets = {
+            key: {**{each: outlet[each] for each in outlet if each not in _NO_AGENT}, **lab_outlet(next(free))}
+            for key, outlet in written.get("outlets", {}).items()
+        }
+        bmc = {**own, "ipmi": str(next(free)), **({"outlets": outlets} if outlets else {})}
+        document["compute-nodes"][name] = {**(body or {}), "bmc": bmc}
+        yield f"{name} has the fence devices of the lab"
 
 
 def lab_outlet(address: IPv4Address) -> dict[str, Any]:

@@ -54,8 +54,6 @@ def edits(cluster: Cluster) -> Iterator[tuple[str, tuple[str, ...]]]:
     if cluster.services.network:
         tunnels = cluster.carrier(Use.TUNNEL).name
         yield f"{tunnels} has the usual MTU, as the lab's tunnels do", ("networks", tunnels, "mtu")
-    if cluster.evacuation:
-        yield "no server is evacuated, because compute nodes have other BMCs", ("services", "compute", "evacuate")
     for name, node in cluster.compute_nodes.items():
         path = ("compute-nodes", name)
         yield f"the servers of {name} have QEMU's default processor", (*path, "cpu_model")

@@ -6,6 +6,7 @@ corosync   corosync.conf
 fencing    the fence devices of each node
 precedence which service moves first when a node fails or stops
 firewall   closes the cluster's ports to other hosts
+membership the program that acts when a node is lost
 evacuation the recovery of servers from dead compute nodes
 monitoring the exporter for Prometheus
 paths      what each host needs of its networks: their MTU, and names
@@ -17,6 +18,7 @@ from quorate.cluster.model import Cluster
 from quorate.design.evacuation import recovery
 from quorate.design.fencing import devices, fencing
 from quorate.design.firewall import firewall
+from quorate.design.membership import watchers
 from quorate.design.model import Design, HostDesign
 from quorate.design.monitoring import exporters
 from quorate.design.pacemaker import PROPERTIES, RESOURCE_DEFAULTS, foundation
@@ -34,6 +36,7 @@ def work_out(cluster: Cluster) -> Design:
     whole = join([foundation(cluster), fencing(cluster), paths(cluster), *parts(cluster), recovery(cluster)])
     fence_devices = tuple(devices(cluster))
     orders = precedence(whole, (each.resource.id for each in fence_devices))
+    whole = join([whole, watchers(cluster, whole)])
     whole = join([whole, exporters(cluster, whole, fence_devices)])
     whole = join([whole, orders, firewall(cluster, whole.listeners)])
     return Design(

@@ -6,10 +6,11 @@ dead BMC of a compute node would delay the failover of a controller. docs/evacua
 
 import json
 
+from quorate.cluster.evacuation import racks
 from quorate.cluster.model import Cluster
 from quorate.design import fencing
 from quorate.design.model import FenceDesign
-from quorate.services import block_storage, compute, identity, openstack
+from quorate.services import block_storage, compute, identity, openstack, placement
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.parts import File, Part, Secret, Unit, join
 
@@ -44,6 +45,8 @@ def recovery(cluster: Cluster) -> Part:
         "address": str(cluster.front.ip),
         "identity": f"https://{cluster.front.ip}:{identity.PORT}",
         "compute": f"https://{cluster.front.ip}:{compute.PORT}",
+        "placement": f"https://{cluster.front.ip}:{placement.PORT}",
+        "racks": racks(cluster),
         "authority": CA,
         "after": cluster.evacuation.after.seconds,
         "at_most": cluster.evacuation.at_most,

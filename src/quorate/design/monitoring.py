@@ -5,6 +5,7 @@ from collections.abc import Iterable, Sequence
 
 from quorate.cluster.findings import Problem
 from quorate.cluster.model import Cluster
+from quorate.design import evacuation
 from quorate.design.model import FenceDesign
 from quorate.services.blocks import backup_schedule
 from quorate.services.blocks.node_programs import launcher
@@ -59,6 +60,7 @@ def exporters(cluster: Cluster, whole: Part, fence_devices: Sequence[FenceDesign
         "port": port,
         "members": list(cluster.nodes),
         "fence_devices": fencing,
+        "protection": evacuation.REPORT,
         "instances": {
             each.primitive.id: _instances(each, cluster, whole) for each in whole.resources if each.id not in fencing
         },

@@ -8,7 +8,8 @@ from typing import Any
 from quorate.design import evacuation
 from quorate.errors import HostError
 from quorate.hosts import Hosts
-from quorate.node.evacuation.servers import OPTED_OUT, listed
+from quorate.node.evacuation.properties import OPTED_OUT
+from quorate.node.evacuation.servers import listed
 
 
 @dataclass(frozen=True)
@@ -20,6 +21,8 @@ class Protection:
     """The number of running servers. None until the first survey."""
     unprotected: dict[str, str] = field(default_factory=dict)
     """The reasons, by the IDs of servers."""
+    racks: dict[str, int] = field(default_factory=dict)
+    """By rack: the further servers that have no room after its loss."""
 
     @property
     def summary(self) -> str:
@@ -27,13 +30,16 @@ class Protection:
         if self.running is None:
             return "The protected servers aren't counted yet."
         protected = self.running - len(self.unprotected)
-        return f"{protected} of {self.running} running servers survive their compute node, if the others have room."
+        return f"{protected} of {self.running} running servers survive their compute node."
 
     @property
     def warnings(self) -> list[str]:
         """The servers that haven't chosen to stay."""
         reasons = {server: why for server, why in self.unprotected.items() if why != OPTED_OUT}
-        return [f"These servers stop if their compute node fails: {listed(reasons)}."] if reasons else []
+        found = [f"These servers stop if their compute node fails: {listed(reasons)}."] if reasons else []
+        return found + [
+            f"Without rack {rack}, there is no room for {count} of its servers." for rack, count in self.racks.items()
+        ]
 
 
 async def look(hosts: Hosts, active: str | None) -> Protection:
@@ -54,4 +60,6 @@ def interpret(report: dict[str, Any]) -> Protection:
         f"A fence device of {name} fails: {error}. Check `compute-nodes.{name}.bmc` and its secrets."
         for name, error in servers["fencing"].items()
     ]
-    return Protection([*report["problems"], *devices], servers["running"], servers["unprotected"])
+    return Protection(
+        [*report["problems"], *devices], servers["running"], servers["unprotected"], servers.get("racks", {})
+    )

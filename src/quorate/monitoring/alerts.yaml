@@ -49,6 +49,22 @@ groups:
         annotations:
           summary: "No Galera server executes statements."
           runbook_url: docs/alerts.md#quoratedatabasedown
+      - alert: QuorateComputeNodeFailed
+        expr: >-
+          max by (cluster) (quorate_compute_problems) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A compute node of {{ $labels.cluster }} has failed, or can't be fenced."
+          runbook_url: docs/alerts.md#quoratecomputenodefailed
+      - alert: QuorateServersUnprotected
+        expr: >-
+          max by (cluster) (quorate_servers_unprotected) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} servers would stop with their compute node."
+          runbook_url: docs/alerts.md#quorateserversunprotected
       - alert: QuorateResourceDegraded
         expr: >-
           max by (cluster, resource) (quorate_resource_complete) == 0

@@ -7,6 +7,7 @@ lint                  rules over that model
 dependencies          the dependency graph of a cluster file, and which few parts take a service down
 scheduler             what Pacemaker's own scheduler would do after each failure
 services              what counts as one service in a cluster that others built
+servers               the outage of servers with their compute node, and the limits of `evacuate`
 budget                how long a takeover takes, part by part, against the objective
 unmanaged             failures of compute nodes, gateways and programs that Pacemaker doesn't manage
 prediction_findings   what predictions and time budget mean, as findings

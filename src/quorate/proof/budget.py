@@ -137,6 +137,10 @@ def budgets(
     fencing = fencing_stages(evidence) if fencing is None else fencing
     starting = tuple(_starting(pacemaker, service))
     detection = _lost_connection(pacemaker, remote) if remote else _detection(evidence)
+    awaited = (*_waited_for(pacemaker, service), *_moves_after(pacemaker, service))
+    if all(id_ in pacemaker.primitives and pacemaker.meta(id_, "requires") in ("quorum", "nothing") for id_ in awaited):
+        # Only in the worst case: Pacemaker may begin the fencing in an earlier transition.
+        fencing = tuple(dataclasses.replace(each, seconds=0, source="not awaited, by `requires`") for each in fencing)
     takeover = (*detection, *fencing, *starting) if starting else ()
     node = (*takeover, *_balancer(evidence, service, sum(part.seconds for part in takeover)))
     found = [Budget(service.name, "node", node, objective)] if node else []

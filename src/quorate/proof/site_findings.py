@@ -1,4 +1,4 @@
-"""Findings about a site's networks and backups, from its cluster file, and from the results in its state folder."""
+"""Findings about a site's networks, backups and servers, from its cluster file and the results in its state folder."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -7,8 +7,9 @@ from urllib.parse import urlsplit
 from quorate.cluster.findings import Path
 from quorate.cluster.loading import DEFAULT, Loaded
 from quorate.cluster.model import Api, Cluster, Use, fronts
+from quorate.proof import servers
 from quorate.proof.evidence import Spot
-from quorate.proof.lint.rule import WARNING, Rule, described
+from quorate.proof.lint.rule import ERROR, WARNING, Rule, described
 from quorate.proof.lint.run import Finding
 
 DATABASE: Path = ("services", "database")
@@ -88,13 +89,21 @@ def backup_failing(_cluster: Cluster, failing: str) -> Iterator[tuple[Path, str]
 
 
 SITE_RULES: dict[str, tuple[Rule, Check]] = {
-    code: (replace(described(code, WARNING, check, lambda _: iter(())), subject=subject), check)
+    code: (
+        replace(
+            described(code, ERROR if check is servers.too_slow else WARNING, check, lambda _: iter(())), subject=subject
+        ),
+        check,
+    )
     for code, subject, check in (
         ("shared-network", "network", shared_network),
         ("no-backup", "backup", no_backup),
         ("backup-inside", "backup", backup_inside),
         ("backup-unverified", "backup", backup_unverified),
         ("backup-failing", "backup", backup_failing),
+        ("servers-unprotected", "servers", servers.unprotected),
+        ("servers-unfenced", "servers", servers.unfenced),
+        ("servers-objective-missed", "servers", servers.too_slow),
     )
 }
 

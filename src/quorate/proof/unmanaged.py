@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from quorate.cluster.model import Cluster, is_replicated
 from quorate.design.model import Design
+from quorate.proof import servers
 from quorate.services.block_storage import initiator, volume_backups
 from quorate.services.blocks import watchdog
 from quorate.services.blocks.slow_nodes import stretched
@@ -47,7 +48,12 @@ class Unmanaged:
 def predictions(cluster: Cluster, design: Design) -> Iterator[Unmanaged]:
     """All single failures of compute nodes, gateways, the path to the volumes, and programs without a resource."""
     network, storage = cluster.services.network, cluster.services.block_storage
-    if cluster.compute_nodes:
+    seconds: float | None
+    if cluster.evacuation and len(cluster.compute_nodes) > 1:
+        seconds = servers.downtime(cluster)
+        recovery = f"protected ones start on other nodes in about {seconds:g} s; `quorate status` counts them"
+        yield Unmanaged("a compute node", "its servers stop", recovery, seconds)
+    elif cluster.compute_nodes:
         yield Unmanaged("a compute node", "its servers stop", "they start again with the node", None)
     if network and network.gateways:
         seconds = chassis.FAILOVER if len(network.gateways) > chassis.gateways_needed(cluster) else None

@@ -33,7 +33,7 @@ def run(*arguments: str | Path) -> tuple[int, str]:
 def test_the_good_site_is_clean_and_says_what_it_left_out() -> None:
     status, said = run("-f", GOOD)
     assert status == 0, said
-    assert said.rstrip().endswith("0 errors, 0 warnings, 3 waived.")
+    assert said.rstrip().endswith("0 errors, 0 warnings, 2 waived.")
     assert "the operator on duty confirms a burnt room" in said
     assert "Not modelled" in said and "Downtime in an average year" in said
 

@@ -7,8 +7,7 @@ import pytest
 from tests.unit.drill.test_verdict import ADDRESS, DATABASE, GOOD
 
 from quorate.cli import demo
-from quorate.drill.judgement.addresses import SERVER
-from quorate.drill.server.first import FirstServer
+from quorate.drill.server.first import ROW, FirstServer
 from quorate.errors import InputError
 from quorate.site import Site
 
@@ -28,7 +27,7 @@ def test_a_cloud_without_a_provider_network_is_refused_before_the_lab_starts(tmp
 def test_the_longest_waits_of_the_users_are_printed() -> None:
     server = FirstServer("1234", "198.19.0.57", "cmp1", has_volume=True)
     written = dataclasses.replace(DATABASE, service="block-storage")
-    verdict = dataclasses.replace(GOOD, services={"block-storage": written, SERVER: ADDRESS})
+    verdict = dataclasses.replace(GOOD, services={"block-storage": written, ROW: ADDRESS})
     lines = "\n".join(demo._seen_by_users(server, verdict))
     assert "10.1 s for an answer at http://198.19.0.57" in lines
     assert "10.1 s for a write to its volume (acknowledged writes lost: 0)" in lines

@@ -5,17 +5,19 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cluster.loading import load
+from quorate.cluster.loading import load, read
 from quorate.cluster.twin import twin
 from quorate.design import evacuation, secret_names, work_out
 from quorate.errors import InputError
+from quorate.proof.site_findings import findings
 
 PLAIN = (Path(__file__).parents[3] / "examples/cloud-ceph.yaml").read_text()
 NODES = '{"cmp[1-9]": {bmc: {ipmi: "10.29.0.10[1-9]"}}}'
+CONTROLLERS = b'{"ctl[1-3]": {bmc: {ipmi: "10.29.0.1[1-3]"}}}'
 
 
 def text(keys="evacuate: true", nodes=NODES):
-    return PLAIN.replace("  compute: #", f"  compute: {{{keys}}} #").replace("[cmp1, cmp2]", nodes).encode()
+    return PLAIN.replace("evacuate: true", keys).replace("[cmp1, cmp2]", nodes).encode()
 
 
 def test_controllers_get_the_devices_and_pacemaker_does_not():
@@ -33,11 +35,14 @@ def test_controllers_get_the_devices_and_pacemaker_does_not():
 @pytest.mark.parametrize(
     ("file", "error"),
     [
-        (text(nodes="[cmp1, cmp2]"), "needs the BMC of cmp2"),
+        (text(nodes="[cmp1, cmp2]").replace(b"[ctl1, ctl2, ctl3]", CONTROLLERS), "needs the BMC of cmp2"),
         (text("evacuate: true, evacuate_after: 1s"), "5s to 300s"),
         (text("evacuate: true, evacuate_at_most: 0"), "1 or more"),
+        (text("evacuate_after: 20s"), "no effect without"),
+        (text("") + b"  servers: {downtime: 1min}", "stop with their node"),
+        (text() + b"  servers: {per_year: 1h}", "isn't estimated"),
     ],
-    ids=["bmc", "after", "at-most"],
+    ids=["bmc", "after", "at-most", "no-effect", "objective", "per-year"],
 )
 def test_mistakes(file, error):
     with pytest.raises(InputError, match=error):
@@ -45,4 +50,21 @@ def test_mistakes(file, error):
 
 
 def test_a_twin_logs_in_to_no_bmc_of_the_site():
-    assert load(twin(text(), "f").text.encode(), "f").evacuation is None
+    site = text(nodes='{"cmp[1-9]": {bmc: {redfish: "192.0.2.[1-9]"}}}')
+    cluster = load(twin(site, "f").text.encode(), "f")
+    assert cluster.evacuation
+    assert [str(each.bmc.ipmi) for each in cluster.compute_nodes.values()] == ["10.29.0.1", "10.29.0.2"]
+
+
+@pytest.mark.parametrize(
+    ("file", "codes"),
+    [
+        (PLAIN.encode(), ""),
+        (text("evacuate: true, disks: local"), "unprotected"),
+        (text() + b"  servers: {downtime: 20s}", "objective-missed"),
+        (text(nodes='{"cmp[1-4]": {rack: r1}}') + b"facility: {racks: {r1: {}}}", "unprotected unfenced"),
+    ],
+    ids=["reference", "local", "objective", "rack"],
+)
+def test_check_names_the_limits(file, codes):
+    assert [each.code for each in findings(read(file, "f"), "f")] == [f"servers-{each}" for each in codes.split()]

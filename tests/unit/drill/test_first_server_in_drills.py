@@ -15,12 +15,11 @@ from quorate.drill.clients.record import Outcome, Record, Write
 from quorate.drill.faults import FAULTS, Tools
 from quorate.drill.faults.targets import Target
 from quorate.drill.judgement import addresses
-from quorate.drill.judgement.addresses import SERVER
 from quorate.drill.prediction.forecast import predict
 from quorate.drill.run import compute_nodes, diagnostics, programs
 from quorate.drill.run.preparation import parse_target
 from quorate.drill.sequences import campaign
-from quorate.drill.server.first import FirstServer
+from quorate.drill.server.first import ROW, FirstServer
 from quorate.drill.spec import Drill
 from quorate.errors import InputError, Refused
 from quorate.hosts import Hosts
@@ -69,15 +68,15 @@ def test_the_server_has_a_row_with_its_own_objective() -> None:
         internal_authority=Path(), services=DESIGN.services,
     )  # fmt: skip
     probes = addresses.probes(ordered, {"database": context})
-    config = probes[SERVER].config(1.0)
+    config = probes[ROW].config(1.0)
     assert (config.host, config.port) == ("198.19.0.57", 80)
-    assert set(addresses.probes(drill(None), {"database": context})) == set(probes) - {SERVER}
+    assert set(addresses.probes(drill(None), {"database": context})) == set(probes) - {ROW}
 
     writes = [Write(n, n, n, n + 0.1, Outcome.ACKNOWLEDGED, 0.0) for n in (1, 2, 3, 12, 13, 14)]
     injection = Injection(Target(("ctl1",), None, ()), 3.5, {}, ("ctl1",), True, over=20.0)
     state: Any = SimpleNamespace(started=lambda _name: ())
     record = Record(1.0, tuple(writes), complete=True)
-    row = addresses.result(ordered, probes[SERVER], SERVER, record, injection, (state, state))
+    row = addresses.result(ordered, probes[ROW], ROW, record, injection, (state, state))
     assert (row.before, row.after) == ("cmp2", "cmp2")
     assert row.broken(thorough=True) == ["downtime of 9.00 ± 2.00 s isn't within the objective of 5 s"]
 

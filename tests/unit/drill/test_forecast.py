@@ -229,7 +229,7 @@ def test_galera_s_writer_has_moved_even_if_its_node_is_the_writer_again() -> Non
     design, active = work_out(cluster), {"database": "ctl1"}
     predicted = forecast_module.predict(cluster, design, ("ctl1",), active)
     seen = forecast_module.Snapshot(lost=("ctl1",), fenced=("ctl1",), serving=active, healed=100.0)
-    state, drill = SimpleNamespace(active=active), SimpleNamespace(design=design)
+    state, drill = SimpleNamespace(active=active), SimpleNamespace(design=design, server=None)
     assert (
         expectation_module.compare(drill, predicted, seen, None, (state, state), {"database": None}).differences == []
     )

@@ -42,6 +42,14 @@ def test_it_writes_numbered_blocks_and_continues_after_a_restart(running: Guest)
     assert numbers[-1] >= seen["written"]
 
 
+def test_two_writers_leave_a_number_twice(running: Guest) -> None:
+    running.write()
+    await_that(lambda: written(running) >= 1)
+    running.write()
+    running.serve()
+    await_that(lambda: len(numbers := running.get("/cgi-bin/blocks.sh").text.split()) > len({*numbers}))
+
+
 def test_a_failed_write_is_counted_and_not_acknowledged(running: Guest) -> None:
     running.write("/dev/full")
     await_that(lambda: running.status.exists() and json.loads(running.status.read_text())["failed"] == 2)

@@ -86,6 +86,13 @@ def attempt(node, time, failed):
 
 ONLINE = {of("quorate_member_online", "ctl2", member="ctl1"): 1, of("quorate_quorum", "ctl2"): 1}
 BACKUP = {of("quorate_backup_success_timestamp_seconds", task="database"): 0}
+
+
+def reported(problems=(), **unprotected):
+    report = {"problems": problems, "servers": {"running": 2, "unprotected": unprotected, "fencing": {}}}
+    return {of(f"quorate_{name}"): value for name, _, value in exporter._servers(report)}
+
+
 USED, AVAILABLE = of("quorate_filesystem_used_bytes"), of("quorate_filesystem_available_bytes")
 
 
@@ -106,6 +113,9 @@ USED, AVAILABLE = of("quorate_filesystem_used_bytes"), of("quorate_filesystem_av
         ({of("quorate_backup_interval_seconds"): 3600, **BACKUP}, ""),
         ({of("quorate_certificate_expiry_timestamp_seconds"): 29 * 86400}, "CertificateExpires"),
         ({of("quorate_certificate_expiry_timestamp_seconds"): 31 * 86400}, ""),
+        (reported(["cmp1 is silent"]), "ComputeNodeFailed"),
+        (reported(a="no room"), "ServersUnprotected"),
+        (reported(a="opted out"), ""),
         ({USED: 90, AVAILABLE: 10}, "FilesystemFills"),
         ({USED: 1, AVAILABLE: "5000-1"}, ""),
     ],

@@ -188,3 +188,12 @@ def test_invalid_parameters_and_missing_programs_are_refused(
 
 def test_it_describes_itself(tmp_path: Path) -> None:
     describes_itself(installed_script(tmp_path, "address", {}), "address", {"ip", "cidr_netmask"})
+
+
+@needs_root
+def test_an_address_is_vacant_when_no_host_answers_for_it(node: Node) -> None:
+    program = "from quorate.node.membership.vacancy import *; print(await_vacancy('management', '10.20.0.100', 0, 1))"
+    command = ["ip", "netns", "exec", node.name, sys.executable, "-c", program]
+    assert subprocess.check_output(command) == b"True\n"
+    node.ip("address", "add", "10.20.0.100/32", "dev", "peer")
+    assert subprocess.check_output(command) == b"False\n"

@@ -52,6 +52,7 @@ def run(folder: Path, answer: str) -> subprocess.CompletedProcess[str]:
         (folder / package / "__init__.py").touch()
     patches = {"hang_timer": "print('timer')", "neutron_retries": "pass", "lost_builds": "print('task')"}
     texts = {f"patches/{name}": NO_PATCH.replace("pass", body) for name, body in patches.items()}
+    texts["patches/evacuation_records"] = "def guard_claims():\n    pass\n"
     write_modules(folder, "patches/compute_workers", texts)
     (folder / "entry.py").write_text(node.source("patches/compute_workers"))
     argv, environment = [sys.executable, folder / "entry.py"], {"ANSWER": answer}

@@ -14,10 +14,11 @@ from hypothesis import strategies as st
 
 from quorate.live import protection
 from quorate.node.evacuation import daemon, nova, power, recovery, stages
-from quorate.node.evacuation.pings import Pings
-from quorate.node.evacuation.servers import HOST, OPT_OUT, PRIORITY, STATE, TASK
+from quorate.node.evacuation.nova import HOST, STATE, TASK
+from quorate.node.evacuation.properties import OPT_OUT, PRIORITY
 from quorate.node.evacuation.survey import survey
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.pings import Pings
 
 NODES = ("cmp1", "cmp2", "cmp3")
 
@@ -28,10 +29,13 @@ class Cloud:
     TAKES, BOOT = 15, 20
 
     def __init__(self, **servers):
-        self.now, self.settings = time.time(), {"after": 10, "at_most": 1, "shared_disks": True}
+        self.now, self.settings = time.time(), {"after": 10, "at_most": 1, "shared_disks": True, "racks": {}}
         usual = {HOST: "cmp1", STATE: "active", TASK: None, "metadata": {}, "image": "i", "flavor": {"ephemeral": 0}}
-        self.records = {name: usual | {"id": name} | own for name, own in (servers or {"a": {}}).items()}
-        self.nodes = {name: {"host": name, "state": "up"} for name in NODES}
+        self.records = {
+            name: usual | {"id": name, "action": "evacuate"} | own for name, own in (servers or {"a": {}}).items()
+        }
+        self.nodes = {name: {"host": name, "state": "up", "zone": "z"} for name in NODES}
+        self.free, self.server_groups = dict.fromkeys(NODES, 100), []
         self.pings, self.moves, self.switched = Pings(dict.fromkeys(NODES, ())), [], []
         self.cut, self.mute, self.broken = set(), set(), set()
         self.up_at, self.has_started, self.running = 0, True, set(self.records)
@@ -62,8 +66,10 @@ class Cloud:
         self.pings.seen |= answering
         self.pings.missed = {name: 0 if name in answering else count + 1 for name, count in self.pings.missed.items()}
         for move in self.moves:
-            assert move["status"] == "error" or move["server"] not in self.running, "it runs twice"
-            if move["status"] == "accepted" and self.now >= move["end"]:
+            assert move["status"] in ("error", "failed") or move["server"] not in self.running, "it runs twice"
+            if move["status"] == "accepted" and not move["is_lost"]:
+                move |= {"status": "pre-migrating", "dest_compute": "cmp3"}
+            if move["status"] == "pre-migrating" and self.now >= move["end"]:
                 move["status"] = "done"
                 self.records[move["server"]] |= {HOST: "cmp3", STATE: "active", TASK: None}
 
@@ -77,8 +83,9 @@ class Cloud:
             self.up_at = min(self.up_at, self.now + self.BOOT)
 
     def switch(self, name, action):
-        assert name == "cmp1"
-        if "bmc" not in self.broken:
+        if name != "cmp1":
+            self.switched.append(f"{name} {action}")
+        elif "bmc" not in self.broken:
             self.switched.append(action)
             self.set_power(action)
         (result := Future()).set_result("timed out" if "bmc" in self.broken else "")
@@ -95,7 +102,26 @@ class Cloud:
     def services(self):
         return {name: dict(each) for name, each in self.nodes.items()}
 
-    def servers(self, host=None, vm_state=None):
+    def groups(self):
+        return self.server_groups
+
+    def hypervisors(self):
+        return {name: name for name in NODES}
+
+    def placement(self, _path):
+        """Each server needs one unit."""
+        providers = [
+            {"uuid": name, "root_provider_uuid": name, "resources": {"MEMORY_MB": {"capacity": free, "used": 0}}}
+            for name, free in self.free.items()
+        ]
+        allocations = {name: {"resources": {"MEMORY_MB": 1}} for name in self.records}
+        return {
+            "provider_summaries": dict(enumerate(providers)),
+            "resource_providers": providers,
+            "allocations": allocations,
+        }
+
+    def servers(self, _version="", host=None, vm_state=None):
         records = self.records.values()
         return [dict(each) for each in records if host in (None, each[HOST]) and vm_state in (None, each[STATE])]
 
@@ -117,9 +143,14 @@ class Cloud:
             record[STATE] = "active"
             self.running.add(server["id"])
             return
-        assert self.stage in stages.STOPPED and not record[TASK]
-        record |= {STATE: "error"} if is_full else {TASK: "rebuilding"}
+        assert self.stage in stages.STOPPED
+        for move in self.moves:
+            if move["server"] == server["id"] and move["status"] in ("accepted", "pre-migrating"):
+                assert move["is_lost"] or self.nodes["cmp3"]["disabled_reason"] in stages.STOPPED
+                move["status"] = "failed"
+        record |= {STATE: "error", TASK: None} if is_full else {TASK: "rebuilding"}
         move = {"server": server["id"], "created_at": self.stamp(), "end": self.now + self.TAKES}
+        move |= {"dest_compute": None, "is_lost": "conductor" in self.broken}
         self.moves.append(move | {"status": "error" if is_full else "accepted"})
 
 
@@ -209,19 +240,54 @@ def test_a_server_moves_when_there_is_room():
     assert cloud.moved == ["a"]
 
 
-def test_a_stuck_evacuation_is_repeated_only_after_a_reset():
+def test_a_stuck_evacuation_is_repeated_only_when_its_target_is_fenced():
     cloud = Cloud()
     cloud.TAKES, cloud.broken = 10**6, {"supply"}
     cloud.set_power("off")
     assert "a (evacuation stuck" in cloud.run(700)
     assert len(cloud.moves) == 1
     cloud.TAKES = 5
-    cloud.records["a"] |= {STATE: "error", TASK: None}
-    cloud.run(10)
-    assert cloud.moved == ["a"]
+    cloud.cut = {"cmp3"}
+    cloud.run(18)
+    assert "cmp3 off" in cloud.switched
+    assert cloud.moves[0]["status"] == "failed" and cloud.moves[1:]
 
 
-EVENTS = ("off", "on", "controller", "cmp1", "cmp2", "bmc", "room", "supply", "database")
+def test_a_lost_request_is_repeated():
+    cloud = Cloud()
+    cloud.broken = {"conductor"}
+    cloud.set_power("off")
+    cloud.run(30)
+    cloud.broken = set()
+    cloud.run(70)
+    assert [each["status"] for each in cloud.moves] == ["failed", "done"]
+
+
+def group(policy, members, **rules):
+    return [{"id": "g", "policy": policy, "members": [*members], "rules": rules}]
+
+
+@pytest.mark.parametrize(
+    ("free", "groups", "zone", "unprotected", "in_rack"),
+    [
+        (3, [], "z", "", 0),
+        (2, [], None, "", 1),
+        (1, [], None, "b", 1),
+        (3, [], "other", "a", 0),
+        (3, group("anti-affinity", "abc"), None, "b", 1),
+        (3, group("anti-affinity", "abc", max_server_per_host=3), None, "", 0),
+        (3, group("affinity", "ab"), None, "ab", 0),
+    ],
+)
+def test_room_after_the_loss_of_a_node_or_rack(free, groups, zone, unprotected, in_rack):
+    cloud = Cloud(a={"pinned_availability_zone": zone}, b={}, c={"metadata": {PRIORITY: "1"}})
+    cloud.free, cloud.server_groups = dict.fromkeys(NODES, free), groups
+    servers = survey(cloud.settings | {"racks": {"r1": ["cmp1", "cmp2"]}}, cloud, cloud.pings, lambda _: "")
+    found = protection.interpret({"problems": [], "servers": servers})
+    assert ("".join(found.unprotected), found.racks.get("r1", 0)) == (unprotected, in_rack)
+
+
+EVENTS = ("off", "on", "controller", "cmp1", "cmp2", "bmc", "room", "supply", "database", "conductor")
 
 
 @settings(max_examples=200, derandomize=True, deadline=None, database=None)
@@ -238,7 +304,8 @@ def test_each_server_runs_at_most_once_and_at_last_once(history):
         cloud.run(seconds)
     cloud.cut, cloud.broken = set(), set()
     cloud.set_power("on")
-    assert not cloud.run(120)
+    assert not cloud.run(400)
+    assert {*cloud.switched} <= {"on", "off"}
     assert sorted([*cloud.moved, *cloud.running]) == [*"abcdef"]
 
 
@@ -258,7 +325,7 @@ def test_only_an_own_address_makes_a_controller_active():
 
 PINGS = """
 import subprocess
-from quorate.node.evacuation.pings import Pings
+from quorate.node.shared.pings import Pings
 for words in ("link set lo up", "link add v0 up type veth peer v1", "link set v1 up", "addr add 192.0.2.1/24 dev v0"):
     subprocess.run(["ip", *words.split()], check=True)
 dead = {f"dead{n}": [f"192.0.2.{n}"] for n in range(2, 250)}

@@ -146,7 +146,7 @@ def test_a_thousand_machines() -> None:
     found = study(cluster, work_out(cluster))
     assert len(found.tree.parts) > 1200
     assert {part for weakness in found.weaknesses for part in weakness.parts} == {
-        *("east", "west", "north", "r00", "r01", "r02")
+        *("east", "west", "north", "r00", "r01")
     }
     assert found.cuts.count(found.tree.tops["capacity"])[0] == 3
     assert svg(cluster, found)

@@ -26,7 +26,7 @@ def cluster(old: str = "", new: str = ""):
 
 def test_ceph_is_the_default_store_except_for_backups() -> None:
     assert cluster(" {backup: ceph}").ceph_uses == ("images", "volumes", "servers")
-    assert cluster("compute: #", "compute: {disks: local} #").ceph_uses == ("images", "volumes", "backups")
+    assert cluster("compute: {", "compute: {disks: local, ").ceph_uses == ("images", "volumes", "backups")
     assert {"ceph-glance", "ceph-cinder", "ceph-cinder-backup"} < {*secret_names(cluster())}
 
 

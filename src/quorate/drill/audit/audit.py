@@ -111,7 +111,7 @@ def audit(
     """
     reigns: dict[str, tuple[Reign, ...]] = {}
     overlaps: list[Overlap] = []
-    fenced = fencing.requests_since(bmcs, list(design.hosts), injection.injected)
+    fenced = fencing.requests_since(bmcs, list(design.all_hosts), injection.injected)
     cuts = {node: [time] for node, time in injection.powerless.items()}
     for node, requests in fenced.items():  # an isolated node stays primary until it is switched off
         if node not in injection.lying_bmcs:

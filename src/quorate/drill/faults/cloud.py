@@ -1,7 +1,10 @@
 """Faults on the paths of running servers: to their users, and to their volumes."""
 
+from dataclasses import replace
+
 from quorate.drill.faults import network
-from quorate.drill.faults.fault import DURATION, Cut, Fault, Tools
+from quorate.drill.faults.fault import DURATION, Cut, Fault, Lost, Tools
+from quorate.drill.faults.node import NODE_FREEZE
 from quorate.drill.faults.power import POWER_LOSS
 from quorate.drill.faults.targets import GATEWAY, Target
 from quorate.services import block_storage
@@ -65,3 +68,9 @@ ISCSI_CUT = Fault(
 )
 
 FAULTS = (GATEWAY_LOSS, ISCSI_CUT)
+OF_COMPUTE_NODE = {
+    each.name: replace(each, lost=Lost.NONE, lasts=0, predicted=False, nothing_moves=True, evacuates=True)
+    for each in (POWER_LOSS, NODE_FREEZE, *(each for each in network.FAULTS if each.name == "partition"))
+}
+"""Faults of whole nodes, for a compute node. In a partition it loses only the controllers, so its servers keep
+writing."""

@@ -339,6 +339,8 @@ class Fault:
     """The services whose data can't survive. The drill leaves them out."""
     needs_server: bool = False
     """Only the first server of a lab shows its effect."""
+    evacuates: bool = False
+    """Its target is the first server's compute node. The drill heals it when the server runs on another one."""
     needs_kernel: str = ""
     """Why it isn't possible in a container, as a clause. Empty if it is."""
     safe: bool = False

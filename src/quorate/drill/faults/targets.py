@@ -6,6 +6,7 @@ NODE, NODE,NODE,..., all       one or more nodes, in this order
 NODE:SERVICE, NODE:UNIT        a service, or a systemd unit of the design: `ctl2:haproxy.service`
 COMPUTE-NODE:UNIT              a systemd unit of a compute node: `cmp1:nova-compute.service`
 gateway                        a compute node that is a gateway (`drill.run.compute_nodes`)
+server                         the compute node of the first server
 dc                             Pacemaker's designated controller
 one, minority, half, majority  that many nodes, those with most active services first
 
@@ -27,7 +28,7 @@ from quorate.services.parts import Clone, File, Volume
 
 ROLES = ("active", "standby")
 DC = "dc"
-GATEWAY = "gateway"
+GATEWAY, SERVER = "gateway", "server"
 SHARES = ("one", "minority", "half", "majority")
 ALL = "all"
 
@@ -84,7 +85,7 @@ def parse(text: str, design: Design) -> Aim:
         InputError: it has an unknown node, role or service.
     """
     place, colon, service = text.partition(":")
-    if not colon and (text in (DC, *SHARES) or (text == GATEWAY and text not in design.all_hosts)):
+    if not colon and (text in (DC, *SHARES) or (text in (GATEWAY, SERVER) and text not in design.all_hosts)):
         return Aim(text, (), text, None)
     if not colon:
         return Aim(text, _nodes(text, design), None, None)

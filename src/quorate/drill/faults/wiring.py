@@ -52,7 +52,7 @@ def wiring(cluster: Cluster, design: Design) -> Wiring:
         nodes=tuple(design.hosts),
         addresses={
             network: {
-                node.name: str(node.address_on(network)) for node in cluster.nodes.values() if network in node.links
+                node.name: str(node.address_on(network)) for node in cluster.all_hosts.values() if network in node.links
             }
             for network in cluster.networks
         },

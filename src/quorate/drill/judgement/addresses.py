@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from ipaddress import IPv4Address
 
+from quorate.cluster.evacuation import SERVERS
 from quorate.design.model import Design, ServiceDesign
 from quorate.drill.audit.audit import Injection
 from quorate.drill.clients import holders, outage
@@ -25,10 +26,8 @@ from quorate.services import front, network
 from quorate.services.blocks import floating_address
 from quorate.services.parts import Primitive
 
-SERVER = "first-server"
-"""The row of the first server."""
 SERVER_DOWNTIME = 5.0
-"""Its objective in seconds. For a fault on its own compute node, that of the network service applies instead."""
+"""The first server's objective in seconds. For a fault on its own node, that of the network or of servers applies."""
 
 
 def addresses(design: Design) -> Mapping[str, ServiceDesign]:
@@ -73,13 +72,13 @@ def probes(drill: Drill, like: Mapping[str, ProbeContext]) -> Mapping[str, Addre
         if str(service.address) in probed
     }
     if drill.server and not drill.fault.total_loss:
-        found[SERVER] = Address(_place(drill, _service(drill.server), next(iter(like.values()))))
+        found[first.ROW] = Address(_place(drill, _service(drill.server), next(iter(like.values()))))
     return found
 
 
 def _service(server: FirstServer) -> ServiceDesign:
     return ServiceDesign(
-        name=SERVER,
+        name=first.ROW,
         address=IPv4Address(server.address),
         port=first.PORT,
         hosts=(server.host,),
@@ -116,11 +115,15 @@ def result(
         states: the cluster before the fault, and when it was ready again.
     """
     nodes, downtime = [next(iter(state.started(name)), None) for state in states], None
-    if drill.server and name == SERVER:
+    if drill.server and name == first.ROW:
         nodes = [drill.server.host] * 2
         if drill.fault.objectives_apply and expectation.has_objective(name, injection, None):
             is_hit = drill.server.host in injection.target.nodes
-            downtime = expectation.allowed_downtime(drill, network.NAME) if is_hit else SERVER_DOWNTIME
+            downtime = (
+                expectation.allowed_downtime(drill, SERVERS if drill.fault.evacuates else network.NAME)
+                if is_hit
+                else SERVER_DOWNTIME
+            )
     return ServiceResult(
         service=name,
         what=probe.what,

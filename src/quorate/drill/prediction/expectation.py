@@ -3,6 +3,7 @@
 from collections.abc import Collection, Mapping
 from datetime import UTC, datetime
 
+from quorate.cluster.evacuation import SERVERS
 from quorate.design.model import Design
 from quorate.drill.audit import fencing
 from quorate.drill.audit.audit import Injection
@@ -10,6 +11,8 @@ from quorate.drill.clients.outage import Outage
 from quorate.drill.faults import Fencing
 from quorate.drill.faults.targets import Target
 from quorate.drill.prediction.forecast import ComparedForecast, Fate, Forecast, Snapshot, observed_fates, predict
+from quorate.drill.probes.by_service import OF_FIRST_SERVER
+from quorate.drill.server import first
 from quorate.drill.spec import Drill
 from quorate.live.state import State
 
@@ -25,7 +28,9 @@ def forecast_of_nodes(drill: Drill, target: Target, state: State) -> Forecast | 
 
 def lost_nodes(drill: Drill, target: Target, forecast: Forecast | None) -> tuple[str, ...]:
     """The nodes that the cluster loses."""
-    return forecast.lost if forecast else drill.fault.loses(target, tuple(drill.design.hosts))
+    if forecast:
+        return tuple(name for name in forecast.lost if name in drill.design.hosts)
+    return drill.fault.loses(target, tuple(drill.design.hosts))
 
 
 def majority_remains(drill: Drill, lost: Collection[str]) -> bool:
@@ -42,6 +47,8 @@ def has_objective(service: str, injection: Injection, forecast: Forecast | None)
 
 def allowed_downtime(drill: Drill, service: str) -> float:
     """The objective in seconds. Where no cluster can hide the fault from clients, it counts from the fault's end."""
+    if drill.fault.evacuates and service in OF_FIRST_SERVER:
+        service = SERVERS
     objective = drill.cluster.objectives[service].downtime.total_seconds()
     return objective + (drill.fault.lasts if drill.fault.visible_to_clients else 0.0)
 
@@ -68,7 +75,11 @@ def may_fence(drill: Drill, injection: Injection) -> tuple[str, ...]:
     """The nodes that the cluster may fence."""
     if not injection.majority_left or drill.fault.fencing is Fencing.ANY_NODE:
         return tuple(drill.design.hosts)
-    return injection.target.nodes if drill.fault.fencing is Fencing.ALLOWED else injection.lost_nodes
+    return (
+        injection.target.nodes
+        if drill.fault.fencing is Fencing.ALLOWED or drill.fault.evacuates
+        else injection.lost_nodes
+    )
 
 
 def compare(
@@ -96,6 +107,8 @@ def compare(
         snapshot = Snapshot(lost=fenced, fenced=fenced, serving=states[1].active, healed=injection.over)
     known = {name: outage for name, outage in outages.items() if name in forecast.fates}
     moved = _moved(drill.design, states[0], snapshot.serving)
+    if drill.server and snapshot.serving.get(first.ROW, drill.server.host) != drill.server.host:
+        moved.append(first.ROW)
     # Galera's writer has changed if its node was lost, even if that node is the writer again after its return.
     moved += [
         name

@@ -16,6 +16,7 @@ from quorate.proof.dependencies.damage import Damage, MachineGraph, machine_grap
 from quorate.proof.dependencies.downtime import behind_front, required_services
 from quorate.proof.dependencies.topology import Study, study, what_if, with_serving
 from quorate.proof.dependencies.tree import QUORUM, Tree
+from quorate.services.blocks.floating_address import unfenced
 
 BEFORE_HEALING = 5.0
 """A service is down until the healing if it didn't answer in these last seconds before it. Clients with few or slow
@@ -136,9 +137,11 @@ def predict(
     quorate = QUORUM not in down
     fates: dict[str, Fate] = {}
     why: dict[str, str] = {}
+    # Without a volume there, no probe waits for the fencing of a node.
+    awaited = {active.get(each.name) for each in design.volumes} if unfenced(design.resources) else None
     for service in design.services:
         serving = _active_groups(found.tree, service, active)
-        known = with_serving(found, set(serving.values()))
+        known = with_serving(found, set(serving.values()), awaited)
         each = next(each for each in what_if(known, parts) if each.service == service)
         moves = any(found.tree.left.get(place) in down for place in serving.items())
         fates[service] = Fate.GONE if each.verdict == "outage" else Fate.MOVES if moves else Fate.STAYS

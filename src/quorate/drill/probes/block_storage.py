@@ -10,6 +10,7 @@ The numbers that belong to the operations go to a file beside the record. At the
 import asyncio
 import contextlib
 import os
+from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
     from quorate.drill.clients.probe import ProbeContext
 
 BLOCKS = "/cgi-bin/blocks.sh"
+RECENT = 4000
+"""The server keeps at least so many of its last blocks."""
 TIMEOUT = 10.0
 READ_TIMEOUT = 120.0
 """Seconds for the whole ring of blocks, also during a planned switch-over."""
@@ -102,7 +105,7 @@ class BlockStorage:
 
     def __init__(self, context: "ProbeContext") -> None:
         self._context, self._url = context, f"http://{context.server}"
-        self._failed = 0
+        self._failed = self._written = 0
 
     @property
     def _numbers(self) -> Path:
@@ -113,18 +116,22 @@ class BlockStorage:
         return Config(url=self._url, numbers=str(self._numbers), output=str(self._context.record), rate=rate)
 
     async def prepare(self) -> None:
-        """Notes how many writes of the server have failed before."""
-        self._failed = (await self._ask("/")).json()["failed"]
+        """Notes how many writes of the server have succeeded and failed before."""
+        status = (await self._ask("/")).json()
+        self._written, self._failed = status["written"], status["failed"]
 
     async def read_back(self) -> Found:
         """The operations whose blocks are on the volume. Failed writes and missing blocks are contradictions."""
-        held = set(map(int, (await self._ask(BLOCKS)).text.split()))
+        held = Counter(map(int, (await self._ask(BLOCKS)).text.split()))
         failed = (await self._ask("/")).json()["failed"] - self._failed
         pairs = [tuple(map(int, line.split())) for line in self._numbers.read_text().splitlines()]
-        oldest, newest = min(held, default=0), max(held, default=0)
+        newest = max(held, default=0)
+        oldest = max(min(held, default=0), newest - RECENT)
         missing = [str(number) for number in range(oldest, newest) if number not in held]
-        wrong = [f"{failed} writes of the server ended with an error"] if failed else []
+        wrong = [f"{failed} writes of the server ended with an error"] if failed > 0 else []
         wrong += [f"the server's volume lacks the blocks {', '.join(missing)}"] if missing else []
+        if twice := [str(number) for number, count in held.items() if count > 1 and number >= self._written]:
+            wrong.append(f"the server has run twice: two writers have written the blocks {', '.join(twice)}")
         # The server overwrites its oldest blocks after an hour.
         return Found([operation for operation, block in pairs if block in held or block < oldest], wrong=tuple(wrong))
 

@@ -9,6 +9,7 @@ detection     whether `quorate check --live` reports a fault while it lasts
 judging       the verdict from all measurements
 diagnostics   journals, scheduler inputs and versions, collected after a failed drill
 saved         `drill.json` and the cluster file, with which a drill can be repeated
+evacuation    faults that move the first server to another node
 compute_nodes faults that take down compute nodes
 programs      programs that systemd restarts without Pacemaker
 new_servers   servers that are requested during the fault

@@ -16,7 +16,7 @@ from quorate.drill.faults import Fencing
 from quorate.drill.prediction.expectation import majority_remains
 from quorate.drill.prediction.forecast import Fate, Snapshot
 from quorate.drill.prediction.recovery import may_be_unnoticed
-from quorate.drill.run import compute_nodes, detection, guard, new_servers, overlap, programs
+from quorate.drill.run import compute_nodes, detection, evacuation, guard, new_servers, overlap, programs
 from quorate.drill.run.lasting import observe
 from quorate.drill.run.preparation import PreparedDrill
 from quorate.errors import QuorateError
@@ -109,8 +109,10 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
             await work.bring_back(lost)
             snapshot: Snapshot | None = None
             healed: float | None = None
-            drill_heals = bool(fault.lasts) or not majority or bool(forecast and fault.targets_parts)
-            if forecast and (fault.targets_parts or fault.lasts):
+            drill_heals = bool(fault.lasts) or fault.evacuates or not majority or bool(forecast and fault.targets_parts)
+            if fault.evacuates:
+                snapshot = await evacuation.observe(drill, injected, load.steady, problems, progress)
+            elif forecast and (fault.targets_parts or fault.lasts):
                 snapshot = await observe(drill, forecast, injected, load.steady, problems, progress)
             elif fault.lasts or not majority:
                 seconds = fault.lasts or POWER_OFF_SECONDS
@@ -139,6 +141,8 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
                     for name, after in restarts.items():
                         say(f"{name} was restarted after {after:.1f} s" if after else f"{name} wasn't restarted")
                     problems.extend(programs.late(drill, target, restarts))
+                if fault.evacuates and snapshot:
+                    problems.extend(await evacuation.await_clean(drill, snapshot))
                 problems.extend(await compute_nodes.await_return(drill, compute_nodes.lost(drill, target, forecast)))
                 settled = await settle(drill.hosts, drill.design, say, limit)
                 ready = time.time() if settled.ready else None

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from quorate.converge import compute_nodes
 from quorate.drill.faults import Fault, cloud, processes
-from quorate.drill.faults.targets import GATEWAY, Aim, Target
+from quorate.drill.faults.targets import GATEWAY, SERVER, Aim, Target
 from quorate.drill.prediction.forecast import Forecast
 from quorate.drill.spec import Drill
 from quorate.errors import InputError, Refused
@@ -29,8 +29,19 @@ def is_possible(fault: Fault, drill: Drill) -> bool:
     return bool(spare_gateways(drill)) if fault is cloud.GATEWAY_LOSS else drill.server.has_volume
 
 
+def can_evacuate(fault: Fault, drill: Drill) -> bool:
+    """Whether the fault is possible on the first server's node."""
+    return fault.name in cloud.OF_COMPUTE_NODE and bool(drill.cluster.evacuation and drill.server)
+
+
+def is_evacuated(drill: Drill, aim: Aim) -> bool:
+    """Whether the target is a whole compute node, whose servers must move."""
+    is_node = aim.role == SERVER or any(name in drill.cluster.compute_nodes for name in aim.nodes)
+    return is_node and can_evacuate(drill.fault, drill)
+
+
 def aimed(drill: Drill, aim: Aim) -> Aim:
-    """The target, with a node for `gateway`. Raises InputError if the fault doesn't fit it."""
+    """The target, with a node for `gateway` and `server`. Raises InputError if the fault doesn't fit it."""
     where, fault = f"--on {aim.text}", drill.fault
     if (fault.needs_server or drill.servers) and drill.server is None:
         what = f"{'--servers' if drill.servers else fault.name} needs the first server of a lab"
@@ -45,6 +56,12 @@ def aimed(drill: Drill, aim: Aim) -> Aim:
         return replace(aim, nodes=nodes, role=None)
     if aim.role == GATEWAY:
         raise InputError(f"only {cloud.GATEWAY_LOSS.name} has this target", where=where, todo="Name a node.")
+    if is_evacuated(drill, aim):
+        assert drill.server
+        return replace(aim, nodes=aim.nodes or (drill.server.host,), role=None)
+    if aim.role == SERVER:
+        what = f"this target needs `evacuate`, a first server, and one of: {', '.join(cloud.OF_COMPUTE_NODE)}"
+        raise InputError(what, where=where, todo="`make cloud` builds such a lab.")
     for name in aim.nodes:
         if name in drill.cluster.compute_nodes and fault not in (*processes.FAULTS, *cloud.FAULTS):
             raise InputError(
@@ -65,11 +82,11 @@ def lost(drill: Drill, target: Target, forecast: Forecast | None) -> list[str]:
 
 def require_first_server(drill: Drill, names: Collection[str]) -> None:
     """Raises Refused if the first server is on one of these lost nodes."""
-    if drill.server and drill.server.host in names:
+    if drill.server and drill.server.host in names and not drill.fault.evacuates:
         raise Refused(
             f"the fault would take down {drill.server.host}, and with it the first server",
-            means="Servers don't fail over, so the drill would only measure the duration of the fault.",
-            todo="Choose another target, or watch this failure with `quorate lab fail`.",
+            means="This drill needs a server that keeps running.",
+            todo="Choose another target, or use `quorate lab fail`. With `evacuate`, drill `power-loss --on server`.",
         )
 
 

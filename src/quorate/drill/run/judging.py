@@ -13,8 +13,10 @@ from quorate.drill.judgement import addresses, durability
 from quorate.drill.judgement.durability import Checked
 from quorate.drill.judgement.verdict import Promise, ServiceResult, Verdict
 from quorate.drill.prediction import expectation, recovery
+from quorate.drill.run import compute_nodes
 from quorate.drill.run.breaking import Measurement
 from quorate.drill.run.preparation import PreparedDrill
+from quorate.drill.server.first import ROW
 from quorate.live.state import State
 
 
@@ -37,6 +39,8 @@ def judge(
         name: addresses.result(drill, probe, name, measured.records[name], injection, states)
         for name, probe in prepared.addresses.items()
     }
+    if drill.fault.evacuates and measured.snapshot:
+        services[ROW] = replace(services[ROW], after=measured.snapshot.serving[ROW])
     outages = {name: part.clients.outage for name, part in services.items()}
     downtimes = {name: max(0.0, each.downtime - each.precision) for name, each in outages.items() if each}
     plan, entries = prepared.plan, injection.recovery(read)
@@ -50,7 +54,11 @@ def judge(
         target=prepared.target.service,
         injected=injection.injected,
         fences=expectation.must_fence(drill, injection, forecast),
-        may_fence=expectation.may_fence(drill, injection),
+        may_fence=tuple(
+            dict.fromkeys(
+                (*expectation.may_fence(drill, injection), *compute_nodes.lost(drill, prepared.target, forecast))
+            )
+        ),
         thorough=drill.thorough,
         node_kind=drill.tools.node_kind,
         services=services,

@@ -10,21 +10,24 @@ from functools import partial
 from pathlib import Path
 
 from quorate import live
+from quorate.cluster.evacuation import SERVERS
 from quorate.drill.clients.probe import Probe, ProbeContext
-from quorate.drill.faults import targets
+from quorate.drill.faults import cloud, targets
 from quorate.drill.faults.targets import Aim, Target
 from quorate.drill.faults.wiring import wiring
 from quorate.drill.judgement import addresses
 from quorate.drill.prediction import expectation, recovery
 from quorate.drill.prediction.forecast import Forecast, parts_of, predict
-from quorate.drill.prediction.recovery import RecoveryPlan
+from quorate.drill.prediction.recovery import RecoveryPlan, Takes
 from quorate.drill.probes.address import Address
 from quorate.drill.probes.by_service import PROBES
-from quorate.drill.run import compute_nodes, detection, guard, overlap, saved
+from quorate.drill.run import compute_nodes, detection, evacuation, guard, overlap, saved
+from quorate.drill.server.first import ROW
 from quorate.drill.spec import Drill, active_host, new_folder
 from quorate.errors import HostError, InputError, Refused
 from quorate.live.state import State
 from quorate.progress import Progress, Say
+from quorate.proof import servers
 from quorate.proof.dependencies.damage import machine_graph
 
 READY_LIMIT = 10.0
@@ -75,7 +78,10 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
         HostError: the cluster could not be queried.
     """
     started = time.time()
+    drill = await evacuation.located(drill, progress)
     aim, names = parse_target(drill), drill.probed()
+    if compute_nodes.is_evacuated(drill, aim):
+        drill = dataclasses.replace(drill, fault=cloud.OF_COMPUTE_NODE[drill.fault.name])
     drill.fault.check_aim(aim)
     if why := overlap.obstacle(drill.fault, drill.design):
         raise Refused(f"{drill.fault.name} is not possible: {why}")
@@ -85,6 +91,8 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
     target, forecast = _resolve(drill, aim, parts, state)
     drill.fault.check(target, drill.tools)
     compute_nodes.require_first_server(drill, compute_nodes.lost(drill, target, forecast))
+    if drill.fault.evacuates:
+        await evacuation.require_protected(drill, target, state)
     if not drill.tools.in_lab:
         guard.check(drill, target, expectation.lost_nodes(drill, target, forecast))
     if drill.fault.finding:
@@ -138,13 +146,18 @@ def _resolve(drill: Drill, aim: Aim, parts: tuple[str, ...], state: State) -> tu
         target = Target(forecast.lost, None, (), parts=parts)
     else:
         target = targets.resolve(aim, drill.design, state)
-        forecast = expectation.forecast_of_nodes(drill, target, state)
+        forecast = (evacuation.forecast if drill.fault.evacuates else expectation.forecast_of_nodes)(
+            drill, target, state
+        )
     return dataclasses.replace(target, wiring=wiring(drill.cluster, drill.design)), forecast
 
 
 async def _predict_recovery(
     drill: Drill, target: Target, forecast: Forecast | None, state: State, progress: Progress
 ) -> RecoveryPlan | None:
+    if drill.fault.evacuates:
+        takes = Takes(servers.downtime(drill.cluster), expectation.allowed_downtime(drill, SERVERS))
+        return RecoveryPlan((), {ROW: takes})
     if forecast is None and drill.fault.failed_operation is None:
         return None
     with progress.phase("Predicting the recovery with Pacemaker's scheduler") as say:

@@ -8,6 +8,7 @@ from datetime import UTC, datetime
 
 from quorate.drill import report
 from quorate.drill.faults import Fault, processes, targets
+from quorate.drill.faults.targets import SERVER
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.report.model import Result
 from quorate.drill.run import compute_nodes, programs, runner
@@ -70,6 +71,8 @@ def _usual(fault: Fault, drill: Drill) -> Iterator[str]:
     for usual in fault.default_targets:
         for service in _services(fault, drill) if "*" in usual else ("",):
             yield usual.replace("*", service)
+    if compute_nodes.can_evacuate(fault, drill):
+        yield SERVER
 
 
 def _domains(drill: Drill) -> Iterable[str]:

@@ -21,6 +21,8 @@ from quorate.hosts.waiting import Patience
 
 NAME = "first"
 """The name of the server, and of everything that only it uses."""
+ROW = "first-server"
+"""Its name in verdicts."""
 EXTERNAL = "internet"
 SUBNET = "192.168.0.0/24"
 PORT = 80

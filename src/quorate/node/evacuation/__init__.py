@@ -1,11 +1,12 @@
 """Fences a dead compute node, and starts its servers on others.
 
-daemon    the program on each controller
-recovery  the steps for a silent node, and why no server runs twice
-stages    a node's progress, as Nova stores it
-servers   which servers move, and in which order
-survey    the servers that a failure would leave down
-pings     which nodes answer
-power     a node's BMC and outlets
-nova      the requests to Nova
+daemon      the program on each controller
+recovery    the steps for a silent node, and why no server runs twice
+stages      the progress, as Nova stores it
+servers     which servers move, and when
+properties  a server's opt-out and priority
+survey      the servers that a failure would leave down
+room        whether they fit on the other nodes
+power       a node's BMC and outlets
+nova        the requests to Nova, Placement and Cinder
 """

@@ -17,12 +17,13 @@ from typing import Any
 
 from quorate.node.evacuation import power
 from quorate.node.evacuation.nova import Nova, Record
-from quorate.node.evacuation.pings import Pings
-from quorate.node.evacuation.recovery import OVERDUE, Recovery
+from quorate.node.evacuation.recovery import Recovery
+from quorate.node.evacuation.stages import OVERDUE
 from quorate.node.evacuation.survey import survey
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.pings import Pings
 
-BUSY, UNHEALTHY, IDLE = 0.5, 5, 30
+BUSY, TICK, MOVING, UNHEALTHY, IDLE = 0.1, 0.5, 2, 5, 30
 """Seconds between two rounds."""
 SURVEY_PAUSE, SURVEY_FACTOR = 60, 10
 """The pause after a survey: at least these seconds, and this multiple of its duration."""
@@ -43,6 +44,7 @@ class Daemon:
         self._pool = ThreadPoolExecutor(1 + len(settings["devices"]))
         self._survey: dict[str, Any] | None = None
         self._changed = threading.Event()
+        self._is_busy = False
 
     def recover(self) -> None:
         """Acts while this controller is the active one."""
@@ -50,37 +52,42 @@ class Daemon:
         problems: list[str] = []
         after, due = self._settings["after"], 0.0
         while has_address(self._settings["address"]):
-            if time.monotonic() > due or any(0 <= each - after <= OVERDUE for each in self.pings.missed.values()):
+            is_suspect = any(0 <= each - after <= OVERDUE for each in self.pings.missed.values())
+            if time.monotonic() > due or (is_suspect and not recovery.is_moving):
                 before = problems
                 try:
                     problems = recovery.round()
                 except Failed as error:
                     problems = [f"No server can be evacuated: {error}"]
                 sys.stderr.writelines(f"{each}\n" for each in problems if each not in before)
-                due = time.monotonic() + (0 if recovery.is_busy else UNHEALTHY if problems else IDLE)
-                if before and not problems:
+                self._is_busy = recovery.is_busy or recovery.is_moving
+                pause = MOVING if recovery.is_moving else UNHEALTHY if problems else IDLE
+                due = time.monotonic() + (0 if recovery.is_busy else pause)
+                if bool(before) != bool(problems):
+                    self._survey = None
                     self._changed.set()
             with open(f"{self._report}.new", "w", encoding="utf-8") as file:
                 json.dump({"problems": problems, "servers": self._survey}, file)
             os.replace(file.name, self._report)
-            time.sleep(BUSY)
+            time.sleep(BUSY if recovery.is_busy else TICK)
         self._survey = None
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self._report)
-        time.sleep(BUSY)
+        time.sleep(TICK)
 
     def survey(self) -> None:
         """Makes one survey, and pauses."""
         time.sleep(UNHEALTHY)
-        if has_address(self._settings["address"]):
+        if has_address(self._settings["address"]) and not self._is_busy:
             self._changed.clear()
             began = time.monotonic()
             try:
-                self._survey = survey(self._settings, Nova(self._settings, self._password), self.pings, self._test)
+                found = survey(self._settings, Nova(self._settings, self._password), self.pings, self._test)
             except Failed as error:
                 self._survey = None
                 print(f"The protected servers can't be counted: {error}", file=sys.stderr)
             else:
+                self._survey = None if self._changed.is_set() else found
                 self._changed.wait(max(SURVEY_PAUSE, SURVEY_FACTOR * (time.monotonic() - began)))
 
     def _switch(self, name: str, action: str) -> Future[str]:

@@ -1,17 +1,22 @@
-"""The requests to Nova, with its own account. Each raises `Failed`; only an expired token repeats one."""
+"""The requests to Nova and its neighbours, with Nova's account. Each raises `Failed`; only an expired token repeats
+one.
+"""
 
 import time
 import urllib.parse
 from collections.abc import Mapping
 from datetime import UTC, datetime
+from http import HTTPStatus
 from typing import Any
 
 from quorate.node.evacuation import stages
-from quorate.node.shared.cloud import Cloud
-from quorate.node.shared.errors import Failed
+from quorate.node.shared.cloud import Cloud, Rejected
 
-VERSIONS = {"compute": "v2.1", "block-storage": "v3"}
+PATHS = {"compute": "/v2.1", "block-storage": "/v3", "placement": ""}
+FOR_SURVEYS = "2.96"
+"""Nova's first version with the zone that a server has requested. It would leave evacuated servers stopped."""
 VOLUMES = "os-extended-volumes:volumes_attached"
+HOST, STATE, TASK = "OS-EXT-SRV-ATTR:host", "OS-EXT-STS:vm_state", "OS-EXT-STS:task_state"
 REMEMBER = 300
 """Seconds for which Cinder's answer about a volume counts."""
 Record = Mapping[str, Any]
@@ -40,13 +45,16 @@ class Nova:
         """Those of compute nodes, by host."""
         return {each["host"]: each for each in self._list("os-services", binary="nova-compute")["services"]}
 
-    def servers(self, **filters: str) -> list[Record]:
-        """Those of all projects, with `encrypted` for those with such a volume."""
+    def servers(self, version: str = "", **filters: str) -> list[Record]:
+        """Those of all projects. `encrypted` marks those with such a volume, and `action` is the cause of a rebuild."""
         found: list[Record] = []
         while True:
-            page = self._list("servers/detail", all_tenants="1", **filters)
+            page = self._list("servers/detail", version, all_tenants="1", **filters)
             for each in page["servers"]:
                 volumes = each.get(VOLUMES, ()) if "block-storage" in self._cloud.urls else ()
+                if (each[TASK] or "").startswith("rebuild"):
+                    actions = self._list(f"servers/{each['id']}/os-instance-actions")["instanceActions"]
+                    each["action"] = "rebuild" if actions and actions[0]["action"] == "rebuild" else "evacuate"
                 found.append(each | {"encrypted": any(self._is_encrypted(volume["id"]) for volume in volumes)})
             if not page.get("servers_links"):
                 return found
@@ -59,6 +67,23 @@ class Nova:
         for each in sorted(listed, key=lambda each: -each["id"]):
             found.setdefault(each["instance_uuid"], []).append(each)
         return found
+
+    def hypervisors(self) -> dict[str, str]:
+        """The hosts, by their UUIDs in Placement."""
+        return {each["id"]: each["service"]["host"] for each in self._list("os-hypervisors/detail")["hypervisors"]}
+
+    def groups(self) -> list[Record]:
+        """The server groups of all projects."""
+        found: list[Record] = []
+        while page := self._list("os-server-groups", FOR_SURVEYS, all_projects="1", offset=str(len(found)))[
+            "server_groups"
+        ]:
+            found += page
+        return found
+
+    def placement(self, path: str) -> Any:
+        """An answer of Placement, with nested providers."""
+        return self._ask("GET", path, service="placement", version="1.29")
 
     def set_stage(self, service: Record, stage: str) -> None:
         """Also marks it as down: Nova would otherwise wait a minute for the node's answer."""
@@ -77,24 +102,24 @@ class Nova:
         if time.time() - self._volumes.get(volume, (0,))[0] > REMEMBER:
             try:
                 found = self._ask("GET", f"volumes/{volume}", service="block-storage")["volume"]
-            except Failed as error:
-                if "HTTP status 404" not in str(error):
+            except Rejected as error:
+                if error.status != HTTPStatus.NOT_FOUND:
                     raise
                 return False
             self._volumes[volume] = time.time(), found["encrypted"]
         return self._volumes[volume][1]
 
-    def _list(self, path: str, **filters: str) -> Any:
-        return self._ask("GET", f"{path}?{urllib.parse.urlencode(filters)}")
+    def _list(self, path: str, version: str = "", **filters: str) -> Any:
+        return self._ask("GET", f"{path}?{urllib.parse.urlencode(filters)}", version=version)
 
-    def _ask(self, method: str, path: str, body: object = None, service: str = "compute") -> Any:
-        path = f"/{VERSIONS[service]}/{path}"
+    def _ask(self, method: str, path: str, body: object = None, service: str = "compute", version: str = "") -> Any:
+        path = f"{PATHS[service]}/{path}"
         if self._cloud.token:
             try:
-                return self._cloud.ask(service, method, path, body)[1]
-            except Failed as error:
-                if "HTTP status 401" not in str(error):
+                return self._cloud.ask(service, method, path, body, version)[1]
+            except Rejected as error:
+                if error.status != HTTPStatus.UNAUTHORIZED:
                     raise
         self._cloud.token = ""
         self._cloud.log_in(self._password, "nova", "service")
-        return self._cloud.ask(service, method, path, body)[1]
+        return self._cloud.ask(service, method, path, body, version)[1]

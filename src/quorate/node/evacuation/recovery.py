@@ -5,6 +5,7 @@ Invariant: a server is evacuated only while none of its node's servers runs.
 - `stages.STOPPED` begins when a fence device has confirmed "off".
 - If the node gets power again, nova-compute waits, so it resumes no server (`patches.fenced_nodes`).
 - That wait ends when no evacuation is under way. Nova's API accepts no further one then.
+- An evacuation is repeated only if the last one can start nothing any more (`patches.evacuation_records`).
 
 The stage and the evacuations are in Nova's database. So another controller can continue at any point, and one without
 the database fences nothing.
@@ -16,13 +17,11 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 
 from quorate.node.evacuation import servers, stages
-from quorate.node.evacuation.nova import Nova, Record, age, is_left_alone
-from quorate.node.evacuation.pings import Pings
+from quorate.node.evacuation.nova import HOST, Nova, Record, age, is_left_alone
 from quorate.node.evacuation.servers import Server
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.pings import Pings
 
-OVERDUE = 12
-"""Seconds after which a report of nova-compute is overdue. It sends one every 10 s, through any controller."""
 TOGETHER = 300
 """Nodes that fall silent within so many seconds may have a common cause."""
 CALM = 60
@@ -44,13 +43,14 @@ class Recovery:
         """By node or server, and action: the time and the text of the last failure."""
         self._returned: dict[str, str] = {}
         """By node: `updated_at` at its return. A new stage sets that too, so only a change proves a report."""
+        self._listed: dict[str, tuple[float, object, list[Server]]] = {}
         self._calm_until = 0.0
-        self.is_busy = False
-        """Whether the next round should follow at once."""
+        self.is_busy = self.is_moving = False
+        """Whether the next round should follow at once, and whether evacuations are under way."""
 
     def round(self) -> list[str]:
         """Takes the next step for each node. Returns a sentence about each that isn't healthy. Raises Failed."""
-        self.is_busy, found = False, []
+        self.is_busy, self.is_moving, found = False, False, []
         services = {name: each for name, each in self._nova.services().items() if name in self._pings.missed}
         watched = {name: each for name, each in services.items() if not is_left_alone(each)}
         for name, service in services.items():
@@ -73,8 +73,8 @@ class Recovery:
                 return self._fence(name, service)
             return self._enter(service, stages.RETURNING) if is_alive else "is silent."
         if stage in stages.STOPPED:
-            return self._evacuate(name, service, is_dead=is_dead, is_alive=is_alive)
-        if is_dead and age(updated) > OVERDUE:
+            return self._evacuate(name, service, watched, is_dead=is_dead, is_alive=is_alive)
+        if is_dead and age(updated) > stages.OVERDUE:
             obstacle = self._why_not_fence(name, watched)
             return f"is silent, but isn't fenced: {obstacle}" if obstacle else self._enter(service, stages.FENCING)
         if stage != stages.RETURNING:
@@ -93,7 +93,8 @@ class Recovery:
             return f"{len(silent)} nodes are silent together, so the network may have failed. {force}"
         if time.monotonic() < self._calm_until:
             return "other nodes have just returned."
-        if all(each.obstacle for each in self._servers(name)):
+        is_target = any(name in each.targets for source in _fenced(watched) for each in self._servers(source))
+        if not is_target and all(each.obstacle for each in self._servers(name)):
             return "it has no server that could move."
         return ""
 
@@ -107,16 +108,23 @@ class Recovery:
             )
         return "is being fenced."
 
-    def _evacuate(self, name: str, service: Record, *, is_dead: bool, is_alive: bool) -> str:
+    def _evacuate(
+        self, name: str, service: Record, watched: Mapping[str, Record], *, is_dead: bool, is_alive: bool
+    ) -> str:
         left = self._servers(name)
-        if is_alive and not any(each.is_moving for each in left):
+        if is_alive and not any(each.must_leave for each in left):
             return self._enter(service, stages.RETURNING)
-        moving = sum(each.is_moving and not each.is_stuck for each in left)
-        due = [each for each in left if is_dead and each.is_due and self._may_try(each.record["id"], "evacuate")]
+        fenced, due, moving = _fenced(watched), [], 0
+        for each in left:
+            if not each.is_due(fenced):
+                is_lost = any(self._pings.missed.get(target, 0) >= self._settings["after"] for target in each.targets)
+                moving += bool(each.under_way) and not each.is_stuck and not is_lost
+            elif (is_dead or each.must_leave) and self._may_try(each.record["id"], "evacuate"):
+                due.append(each)
         for server in sorted(due, key=lambda each: -each.priority)[: max(0, AT_ONCE - moving)]:
             self._request(server)
         if moving or due:
-            self.is_busy = True
+            self.is_moving = True
         elif is_dead and service["disabled_reason"] == stages.FENCED and self._has_switched(name, service, "on"):
             return self._enter(service, stages.SWITCHED_ON)
         waiting = servers.listed({each.record["id"]: self._state(each) for each in left})
@@ -131,21 +139,21 @@ class Recovery:
             self._errors[key] = time.monotonic(), str(error)
         else:
             self._errors.pop(key, None)
-            print(f"{server.record[servers.HOST]}: evacuation of {key[0]} requested", file=sys.stderr)
+            print(f"{server.record[HOST]}: evacuation of {key[0]} requested", file=sys.stderr)
 
     def _state(self, server: Server) -> str:
-        if server.is_moving:
+        if server.under_way:
             return "evacuation stuck, see docs/evacuation.md" if server.is_stuck else "evacuating"
         if reason := server.obstacle or self._error(server.record["id"], "evacuate"):
             return reason
         if server.attempts:
-            return "no other node fits" if server.attempts[0]["status"] == servers.NO_ROOM else "evacuation failed"
+            return "no other node fits" if server.attempts[0]["status"] == stages.NO_ROOM else "evacuation failed"
         return "evacuating"
 
     def _enable(self, name: str, service: Record) -> str:
         """Nova resumes no server in ERROR. One that has reached a target stays so: its ports and volumes have moved."""
         for server in self._servers(name):
-            if server.has_failed and all(each["status"] == servers.NO_ROOM for each in server.attempts):
+            if server.has_failed and not any(each["dest_compute"] for each in server.attempts):
                 self._nova.act(server.record, "reboot", type="HARD")
         self._nova.enable(service)
         self._errors = {key: error for key, error in self._errors.items() if key[0] != name}
@@ -180,5 +188,14 @@ class Recovery:
     def _servers(self, name: str) -> list[Server]:
         """Reads the evacuations first, because Nova ends one after it has changed the server's host."""
         evacuations = self._nova.evacuations(name)
-        own = (each for each in self._nova.servers(host=name) if each.get(servers.HOST) == name)
-        return [Server(each, self._settings["shared_disks"], evacuations.get(each["id"], ())) for each in own]
+        until, before, found = self._listed.get(name, (0, None, []))
+        # For each list of servers, Nova also asks Neutron. That would delay the evacuations.
+        if evacuations != before or time.monotonic() > until or not any(each.under_way for each in found):
+            own = (each for each in self._nova.servers(host=name) if each.get(HOST) == name)
+            found = [Server(each, self._settings["shared_disks"], evacuations.get(each["id"], ())) for each in own]
+            self._listed[name] = time.monotonic() + PAUSE, evacuations, found
+        return found
+
+
+def _fenced(services: Mapping[str, Record]) -> list[str]:
+    return [name for name, each in services.items() if each["disabled_reason"] in stages.STOPPED]

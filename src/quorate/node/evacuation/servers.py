@@ -1,21 +1,18 @@
 """Which servers of a dead compute node move, and in which order."""
 
 import itertools
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from quorate.node.evacuation.nova import Record, age
+from quorate.node.evacuation import properties
+from quorate.node.evacuation.nova import STATE, TASK, Record, age
+from quorate.node.evacuation.stages import CLAIM_LIMIT, CLAIMED, FAILED, REQUESTED, SUCCEEDED
 
-HOST, STATE, TASK = "OS-EXT-SRV-ATTR:host", "OS-EXT-STS:vm_state", "OS-EXT-STS:task_state"
-OPT_OUT, PRIORITY = "quorate:evacuate", "quorate:priority"
-"""Properties of a server."""
 LOCAL_TASKS = ("reboot", "image_")
 """During other tasks, a server may already run on a second node, or isn't meant to run."""
-UNDER_WAY, NO_ROOM, SUCCEEDED = ("accepted", "pre-migrating"), "error", ("done", "completed")
-"""States of Nova's records."""
 FIRST_PAUSE, LONGEST_PAUSE, STUCK_AFTER = 30, 1800, 600
 """Seconds."""
-OPTED_OUT = "opted out"
+MOST_FAILURES = 4
 
 
 @dataclass(frozen=True)
@@ -37,44 +34,63 @@ class Server:
         return bool(self.attempts) and self.record[STATE] == "error" and not self.record[TASK]
 
     @property
-    def is_moving(self) -> bool:
-        """Whether another node may start it at any moment."""
-        return bool(self.attempts) and self.attempts[0]["status"] in UNDER_WAY and not self.has_failed
+    def under_way(self) -> list[Record]:
+        """The attempts for which another node may start it at any moment."""
+        return [each for each in self.attempts if each["status"] in (REQUESTED, CLAIMED)]
+
+    @property
+    def targets(self) -> set[str]:
+        """The nodes that have claimed one of them."""
+        return {each["dest_compute"] for each in self.under_way if each["status"] == CLAIMED}
 
     @property
     def is_stuck(self) -> bool:
-        """Whether it moves for too long, as after the loss of its target or of a conductor."""
-        return self.is_moving and age(self.attempts[0]["created_at"]) > STUCK_AFTER
+        """Whether a target takes too long."""
+        return bool(self.targets) and age(self.under_way[0]["created_at"]) > STUCK_AFTER
+
+    @property
+    def must_leave(self) -> bool:
+        """Whether its node must wait for another attempt. A failed one may have moved its ports and volumes."""
+        recent = [each for each in self.attempts if each["status"] == FAILED and age(each["created_at"]) < STUCK_AFTER]
+        return bool(self.under_way) or (not self.obstacle and (0 < len(recent) < MOST_FAILURES or self._is_rebuilding))
+
+    @property
+    def _is_rebuilding(self) -> bool:
+        """Whether it has the task of an evacuation. Nova sets that before it creates the record."""
+        return (self.record[TASK] or "").startswith("rebuild") and self.record["action"] == "evacuate"
 
     @property
     def obstacle(self) -> str:
         """Why it must wait for its node. Nova would start a stopped server for a moment."""
         record = self.record
-        if record["metadata"].get(OPT_OUT, "").strip().lower() in ("no", "false", "off", "0"):
-            return OPTED_OUT
+        if properties.has_opted_out(record["metadata"]):
+            return properties.OPTED_OUT
         if not self.has_shared_disks and (record["image"] or record["flavor"]["ephemeral"]):
             return "local disk"
         if record.get("encrypted"):  # Barbican gives its key only to its own project
             return "encrypted volume"
+        if self._is_rebuilding:
+            return ""
         if record[STATE] != "active" and not self.has_failed:
             return f"state {record[STATE]}"
         return f"task {record[TASK]}" if record[TASK] and not record[TASK].startswith(LOCAL_TASKS) else ""
 
-    @property
-    def is_due(self) -> bool:
-        """Whether to evacuate it now. The pause doubles after each failure."""
-        if self.obstacle or self.is_moving:
-            return False
+    def is_due(self, fenced: Collection[str]) -> bool:
+        """Whether to evacuate it now, with these nodes off. The pause doubles after each failure."""
+        if self.under_way:
+            return all(
+                each["dest_compute"] in fenced
+                if each["status"] == CLAIMED
+                else age(each["created_at"]) > CLAIM_LIMIT + 2
+                for each in self.under_way
+            )
         pause = min(LONGEST_PAUSE, (FIRST_PAUSE << len(self.attempts)) // 2)
-        return not self.attempts or age(self.attempts[0]["created_at"]) > pause
+        return not self.obstacle and (not self.attempts or age(self.attempts[0]["created_at"]) > pause)
 
     @property
     def priority(self) -> int:
         """Higher ones move first."""
-        try:
-            return int(self.record["metadata"].get(PRIORITY, 0))
-        except ValueError:
-            return 0
+        return properties.priority(self.record["metadata"])
 
 
 def listed(reasons: dict[str, str], most: int = 3) -> str:

@@ -1,4 +1,4 @@
-"""A compute node's progress. It is stored as the reason for which the node's service is disabled in Nova."""
+"""The progress of a recovery. That of a compute node is the reason for which its service is disabled in Nova."""
 
 FENCING = "quorate: fencing"
 """It is silent, but its servers may still run."""
@@ -14,3 +14,10 @@ STOPPED = (FENCED, SWITCHED_ON)
 BARRED = (FENCING, *STOPPED)
 """nova-compute must not start."""
 ALL = (*BARRED, RETURNING)
+
+REQUESTED, CLAIMED, FAILED, NO_ROOM, SUCCEEDED = "accepted", "pre-migrating", "failed", "error", ("done", "completed")
+"""The states of Nova's record of an evacuation."""
+CLAIM_LIMIT = 60
+"""Seconds after which an evacuation that has reached no target may be repeated."""
+OVERDUE = 12
+"""Seconds after which a report of nova-compute is overdue. It sends one every 10 s, through any controller."""

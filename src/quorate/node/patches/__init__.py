@@ -6,6 +6,7 @@ transactions        its part that continues a transaction after a failover
 shared_memory       lets the processes of an API share the memory of the loaded program
 hang_timer          ends a conductor, scheduler or engine that hangs
 identity_api        Keystone, with its policy loaded before the first request
+known_passwords     lets Keystone skip bcrypt for a long password that has matched before
 image_api           Glance, which is active only on the node with its volume
 compute_api         Nova's APIs, loaded once for all their processes
 compute_workers     Nova's conductor and scheduler, loaded once for both
@@ -16,6 +17,9 @@ snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph
 compute_identity    gives a reinstalled compute node its UUID back
 compute_record      keeps nova-compute in agreement with a restored database
 fenced_nodes        keeps the servers of a fenced compute node from running twice
+evacuation_records  lets only one target claim an evacuation, and revokes stalled ones
+evacuation_target   removes a server whose evacuation was interrupted
+crashed_servers     restarts a server whose QEMU has crashed
 network_api         Neutron's API, loaded once for all its processes
 network_workers     Neutron's other programs, loaded once for all of them
 guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver

@@ -8,12 +8,21 @@ It also gets libvirt's events, such as the end of a killed QEMU. Only connection
 deliver them, and Nova 2025.1 makes one before it, to check the host's identity.
 """
 
+import os
 import sys
 import time
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches import compute_identity, compute_record, fenced_nodes, neutron_retries, snapshot_locations
+from quorate.node.patches import (
+    compute_identity,
+    compute_record,
+    crashed_servers,
+    evacuation_target,
+    fenced_nodes,
+    neutron_retries,
+    snapshot_locations,
+)
 
 command = import_module("nova.cmd.compute")
 """Also prepares Python's standard library for eventlet, which must happen before others are loaded."""
@@ -55,4 +64,7 @@ host.get_connection = connection
 for patch in (neutron_retries, compute_identity, compute_record, snapshot_locations):
     patch.install()
 fenced_nodes.bar_start()
+if os.environ.get("QUORATE_EVACUATE"):
+    evacuation_target.install()
+    crashed_servers.install()
 sys.exit(command.main())

@@ -27,7 +27,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 RETRY_FOR = 30.0
 """Seconds in which attempts are repeated. HAProxy and uWSGI end a request after 60 s."""
 INTERVAL = 1.0
-"""Seconds between two attempts. Many waiting requests must not take processor time from the failover."""
+"""Seconds from one attempt to the next. Many waiting requests must not take processor time from the failover."""
 REJECTED = (1044, 1045, 1049, 1698)
 """Errors of a working server: it doesn't accept the account, or doesn't have the database."""
 
@@ -68,6 +68,7 @@ def patiently(attempt: Callable[[], None]) -> None:
     begin = time.monotonic()
     waits = False
     while True:
+        due = time.monotonic() + INTERVAL
         try:
             return attempt()
         except pymysql.Error as error:
@@ -76,4 +77,4 @@ def patiently(attempt: Callable[[], None]) -> None:
             if not waits:
                 log.warning("a request waits for the database: %s", error.args[-1])
         waits = True
-        time.sleep(INTERVAL)
+        time.sleep(max(0, due - time.monotonic()))

@@ -5,6 +5,7 @@ from importlib import import_module
 from typing import Any
 
 from quorate.node.evacuation import stages
+from quorate.node.patches import evacuation_records
 
 INTERVAL = 3
 
@@ -26,12 +27,12 @@ def bar_start() -> None:
 
 
 def guard_evacuation() -> None:
-    """Lets the API refuse a request that is early, late or repeated. Nova would rebuild a server on two targets."""
-    api, objects = import_module("nova.compute.api").API, import_module("nova.objects")
+    """Lets the API refuse a request that is early or late, or repeats an evacuation that may still succeed."""
+    api = import_module("nova.compute.api").API
     errors, evacuate = import_module("nova.exception"), api.evacuate
 
     def guarded(self: Any, context: Any, instance: Any, *arguments: Any, **options: Any) -> Any:
-        stage = instance.host and objects.Service.get_by_compute_host(context, instance.host).disabled_reason
+        stage = instance.host and evacuation_records.stage_of(context, instance.host)
         if stage not in stages.ALL:
             return evacuate(self, context, instance, *arguments, **options)
         if stage not in stages.STOPPED:
@@ -40,8 +41,9 @@ def guard_evacuation() -> None:
         conflict = errors.InstanceInvalidState(
             instance_uuid=instance.uuid, attr="task_state", state="rebuilding", method="evacuate"
         )
-        if task and task.startswith("rebuild"):
+        if not evacuation_records.revoke_stalled(context, instance):
             raise conflict
+        evacuation_records.release_targets(context, instance, self.placementclient)
         instance.save = lambda **_: save(expected_task_state=[task])  # of two concurrent requests, one fails here
         try:
             return evacuate(self, context, instance, *arguments, **options)

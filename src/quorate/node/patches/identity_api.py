@@ -5,9 +5,15 @@ time, and refuse their requests with the status 403. That is likely after a rest
 """
 
 from importlib import import_module
+from typing import Any
+
+from quorate.node.patches import known_passwords
 
 application = import_module("keystone.server.wsgi").initialize_public_application()
 
 policy = import_module("keystone.common.rbac_enforcer").RBACEnforcer()  # all instances share their state
 policy.suppress_deprecation_warnings = True  # as within a request
 policy._enforcer.load_rules()
+
+hashing: Any = import_module("keystone.common.password_hashing")
+hashing.check_password = known_passwords.remembering(hashing.check_password)

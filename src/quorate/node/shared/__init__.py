@@ -2,6 +2,7 @@
 
 files   writes a file, also where a service's account could interfere
 owner   verified connections to the services of a node
+pings   which nodes answer
 cloud   a client of OpenStack's APIs
 errors  the failure of a program
 """

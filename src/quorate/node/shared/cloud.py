@@ -14,11 +14,19 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from collections.abc import Mapping
     from typing import Any
 
-VERSIONS = {"compute": "compute 2.53"}
+VERSIONS = {"compute": "2.53"}
 """The first in which a service has an ID that is unique in all cells."""
 BUSY = (429, 502, 503, 504)
 """HTTP statuses of a service that is still starting, or overloaded."""
 TIMEOUT = 60.0  # for one request
+
+
+class Rejected(Failed):
+    """An API has answered with an error that lasts."""
+
+    def __init__(self, message: str, status: int) -> None:
+        super().__init__(message)
+        self.status = status
 
 
 class Cloud:
@@ -38,11 +46,13 @@ class Cloud:
         body = {"auth": {"identity": {"methods": ["password"], "password": {"user": user}}, "scope": scope}}
         self.token = self.ask("identity", "POST", "/v3/auth/tokens", body)[0]["X-Subject-Token"]
 
-    def ask(self, service: str, method: str, path: str, body: object = None) -> tuple[http.client.HTTPMessage, Any]:
+    def ask(
+        self, service: str, method: str, path: str, body: object = None, version: str = ""
+    ) -> tuple[http.client.HTTPMessage, Any]:
         """The headers and the JSON content of the answer. Raises `Failed` for an error, at last after `patience`."""
         headers = {"Content-Type": "application/json", "Accept": "application/json", "X-Auth-Token": self.token}
-        if service in VERSIONS:
-            headers["OpenStack-API-Version"] = VERSIONS[service]
+        if version := version or VERSIONS.get(service, ""):
+            headers["OpenStack-API-Version"] = f"{service} {version}"
         content = None if body is None else json.dumps(body).encode()
         address = self.urls[service].removeprefix("https://")
         while True:
@@ -60,7 +70,7 @@ class Cloud:
             finally:
                 connection.close()
             if status and status not in BUSY:
-                raise Failed(f"{service} refuses {method} {path.partition('?')[0]}: {why}")
+                raise Rejected(f"{service} refuses {method} {path.partition('?')[0]}: {why}", status)
             if time.monotonic() > self.deadline:
                 raise Failed(f"{service} doesn't answer: {why}")
             time.sleep(1)

@@ -15,6 +15,7 @@ import sys
 import time
 from xml.etree import ElementTree
 
+from quorate.node.evacuation.properties import OPTED_OUT
 from quorate.node.inspection import host, reserves
 from quorate.node.inspection.files import read
 
@@ -44,6 +45,9 @@ CONDITIONS = {
 METRICS = CONDITIONS | {
     "ready": "All conditions hold on this node.",
     "failed_actions": "Failed actions in Pacemaker's history.",
+    "compute_problems": "Compute nodes that are silent, in recovery, or have a failing fence device.",
+    "servers_running": "Running servers.",
+    "servers_unprotected": "Those that would stop with their compute node, and haven't opted out.",
     "backup_interval_seconds": "The time between scheduled backups.",
     "backup_success_timestamp_seconds": "The latest success of a task of the schedule, or 0.",
     "backup_attempt_timestamp_seconds": "This node's last attempt at a task of the schedule.",
@@ -59,6 +63,8 @@ def samples(settings: Mapping[str, Any], answer: Mapping[str, Any]) -> Iterator[
     found = [*_pacemaker(settings, answer["said"]["crm_mon"]), *_node(settings, answer)]
     yield from found
     yield "ready", {}, all(value for name, _, value in found if name in CONDITIONS)
+    if report := read(settings["protection"]):  # only with `evacuate`, on the node with the API address
+        yield from _servers(json.loads(report))
     if settings["backup_every"]:
         yield "backup_interval_seconds", {}, settings["backup_every"]
     for task, path in settings["backups"].items():
@@ -74,6 +80,14 @@ def samples(settings: Mapping[str, Any], answer: Mapping[str, Any]) -> Iterator[
     for point, (used, available) in reserves.space(settings["folders"]).items():
         yield "filesystem_used_bytes", {"mountpoint": point}, used
         yield "filesystem_available_bytes", {"mountpoint": point}, available
+
+
+def _servers(report: Mapping[str, Any]) -> Iterator[Sample]:
+    survey = report["servers"] or {}
+    yield "compute_problems", {}, len(report["problems"]) + len(survey.get("fencing", ()))
+    if survey:
+        yield "servers_running", {}, survey["running"]
+        yield "servers_unprotected", {}, sum(why != OPTED_OUT for why in survey["unprotected"].values())
 
 
 def _pacemaker(settings: Mapping[str, Any], said: Mapping[str, Any]) -> Iterator[Sample]:

@@ -77,8 +77,9 @@ def machine_graph(design: Design, cluster: Cluster) -> MachineGraph:
     """The part of the graph below the services."""
     builder = Builder(cluster, design=design)
     alive = {name: builder.alive(name) for name in cluster.all_hosts}
-    bmcs = {name: builder.bmc(name) for name in cluster.nodes}
-    outlets = {name: builder.outlets(name) for name, node in cluster.nodes.items() if node.bmc.outlets}
+    fenced = cluster.all_hosts if cluster.evacuation else cluster.nodes
+    bmcs = {name: builder.bmc(name) for name in fenced}
+    outlets = {name: builder.outlets(name) for name, node in fenced.items() if node.bmc and node.bmc.outlets}
     links = {
         (name, network): builder.link(name, network)
         for name, node in cluster.all_hosts.items()

@@ -17,6 +17,7 @@ Rules of the model:
   With outlets, one of them must be unreachable as well.
   The services that may have been active there are then down. Failed cooling stops a node but not its BMC. A fire
   destroys both, and only an operator can confirm that. An otherwise sound site has a waiver for it.
+- **The load balancers' addresses need no fencing.** But the API address moves after the volumes of its node.
 - **An unmonitored link is a single point of failure** for the services on its network, while the node stays a member
   over another ring. If the design has a rule on `link-NETWORK` for the service, the loss of the link causes a failover,
   unless fewer than two other nodes still reach each other on the network.
@@ -51,6 +52,7 @@ from quorate.proof.dependencies.cutsets import cut_sets
 from quorate.proof.dependencies.hardware import Hardware
 from quorate.proof.dependencies.tree import BALANCED, FLOATING_IPS, NEW_SERVERS, QUORUM, Tree
 from quorate.services.blocks import links
+from quorate.services.blocks.floating_address import unfenced
 from quorate.services.blocks.replicated_filesystem import clone_id
 from quorate.services.database.mariadb import ADDRESS
 from quorate.services.front import ADDRESS as FRONT
@@ -158,6 +160,8 @@ class Builder(Hardware):
                 children += [self.instances(name, on), self.front()]
                 if isinstance(service, Image | BlockStorage) and service.store:
                     self.left_out.append(f"the {service.store.kind} store of {name}")
+                if isinstance(service, BlockStorage) and service.store:  # cinder-volume runs on one node
+                    children += map(self.stuck, on)
         return self.gate(gate, f"{name} is down", children)
 
     def chassis(self, name: str, kind: str, hosts: Sequence[str], needed: int = 1) -> str:
@@ -211,8 +215,11 @@ class Builder(Hardware):
         """The obstacles to a failover: the active node can't be fenced, or the loss of its link is unnoticed."""
         agents = {each.primitive.agent for each in self.design.resources}
         watched = resource in links.watched(self.design.constraints).get(network.name, ())
+        with_volume = {host for each in self.design.volumes for host in each.hosts if resource != ADDRESS}
+        needs_fencing = resource not in unfenced(self.design.resources)
         for node in hosts:
-            yield self.stuck(node)
+            if needs_fencing or node in with_volume:
+                yield self.stuck(node)
             words = f"{node} has no link to {network.name}, but stays a member and keeps its services"
             link, member = self.link(node, network.name), self.member(node)
             leaves = [member]

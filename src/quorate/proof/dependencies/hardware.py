@@ -8,7 +8,7 @@ from ipaddress import IPv4Address
 from quorate.cluster.facility import FacilityPart, Kind, Need, figures
 from quorate.cluster.facility_defaults import NAMED_BY
 from quorate.cluster.findings import Path
-from quorate.cluster.model import Cluster, FenceDevice, Host, Link, Use
+from quorate.cluster.model import Bmc, Cluster, FenceDevice, Host, Link, Use
 from quorate.cluster.schema_facility import SECTIONS
 from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.cutsets import Gate
@@ -174,25 +174,27 @@ class Hardware:
         """The BMC of a node, and the path to it."""
         if (gate := f"fence {name}") in self.gates:
             return gate
-        node = self.cluster.nodes[name]
-        path: Path = ("nodes", name, "bmc")
+        node, bmc = self.cluster.host(name), self._bmc_of(name)
+        path: Path = (*self.cluster.place_of(name), "bmc")
         children = [self.leaf(f"{name}:bmc", Kind.BMC, path, node=name)]
-        if power := node.bmc.power or node.power:
+        if power := bmc.power or node.power:
             children.append(self.need(f"power of {name}'s BMC", power))
         if node.rack:
             children.append(self.intact(node.rack))
-        children.append(self._path_to(f"{name}'s BMC", node.bmc, (*path, node.bmc.kind)))
-        words = f"the BMC of {name} is unreachable" if node.bmc.outlets else f"{name} can't be fenced"
+        children.append(self._path_to(f"{name}'s BMC", bmc, (*path, bmc.kind)))
+        words = f"the BMC of {name} is unreachable" if bmc.outlets else f"{name} can't be fenced"
         return self.gate(gate, words, children)
 
     def outlets(self, name: str) -> str:
         """The second fencing level of a node. It needs all outlets, and a PDU without power confirms nothing."""
         if (gate := f"outlets {name}") in self.gates:
             return gate
-        node = self.cluster.nodes[name]
+        node, bmc = self.cluster.host(name), self._bmc_of(name)
         children = [self.intact(node.rack)] if node.rack else []
-        for key, outlet in node.bmc.outlets.items():
-            children.append(self._path_to(f"{name}'s outlet {key}", outlet, ("nodes", name, "bmc", "outlets", key)))
+        for key, outlet in bmc.outlets.items():
+            children.append(
+                self._path_to(f"{name}'s outlet {key}", outlet, (*self.cluster.place_of(name), "bmc", "outlets", key))
+            )
             if outlet.power:
                 children.append(self.need(f"power of {name}'s outlet {key}", outlet.power))
             elif node.power:
@@ -201,7 +203,12 @@ class Hardware:
 
     def fencing_levels(self, name: str) -> list[str]:
         """The ways to fence a node. One is enough."""
-        return [self.bmc(name), *([self.outlets(name)] if self.cluster.nodes[name].bmc.outlets else [])]
+        return [self.bmc(name), *([self.outlets(name)] if self._bmc_of(name).outlets else [])]
+
+    def _bmc_of(self, name: str) -> Bmc:
+        bmc = (self.cluster.nodes.get(name) or self.cluster.compute_nodes[name]).bmc
+        assert bmc, "with `evacuate`, compute nodes have one"
+        return bmc
 
     def _path_to(self, name: str, device: FenceDevice, place: Path) -> str:
         if device.via:

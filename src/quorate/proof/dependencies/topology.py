@@ -227,8 +227,7 @@ def _promises(cluster: Cluster, known: Mapping[str, Downtime], waivers: Sequence
     """Objectives below the expected downtime per year."""
     found = []
     for name, objective in cluster.objectives.items():
-        figures = known[name]
-        if objective.per_year is None or figures.minutes * 60 <= objective.per_year.total_seconds():
+        if objective.per_year is None or (figures := known[name]).minutes * 60 <= objective.per_year.total_seconds():
             continue
         allowed = units.write_duration(objective.per_year)
         what = f"{name}: the expected downtime is {minutes(figures.minutes)} per year, but the objective is {allowed}"
@@ -330,12 +329,16 @@ def what_if(found: Study, failed: Sequence[str]) -> list[Consequence]:
     return consequences
 
 
-def with_serving(found: Study, serving: Collection[str]) -> Study:
-    """The study with known active nodes: the loss of any other node can't block a failover."""
+def with_serving(found: Study, serving: Collection[str], awaited: Collection[str | None] | None = None) -> Study:
+    """The study with known active nodes: the loss of any other node can't block a failover.
+
+    With `awaited`, only those of them need fencing.
+    """
     gates = {}
     for name, gate in found.tree.gates.items():
         kind, _, of = name.partition(" ")
         harmless = kind in ("stuck", "unnoticed") and of.split(" ")[0] not in serving
+        harmless |= kind == "stuck" and awaited is not None and of not in awaited
         gates[name] = Gate(1, ()) if harmless else gate
     return replace(found, tree=replace(found.tree, gates=gates))
 

@@ -7,7 +7,7 @@ from quorate.cluster.model import Cluster
 from quorate.services.blocks.agents import shell_agent
 from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.slow_nodes import interval, stretched
-from quorate.services.parts import Operation, Part, Primitive
+from quorate.services.parts import Operation, Part, Primitive, Resource
 
 AGENT = "ocf:quorate:address"
 DRAIN_LIMIT = 30
@@ -15,12 +15,19 @@ DRAIN_LIMIT = 30
 
 
 def floating_address(
-    resource: str, address: IPv4Interface, hosts: Iterable[str], cluster: Cluster, *, drains: bool = False
+    resource: str,
+    address: IPv4Interface,
+    hosts: Iterable[str],
+    cluster: Cluster,
+    *,
+    drains: bool = False,
+    fenced: bool = True,
 ) -> Part:
     """The address as a cluster resource. The caller adds the constraints that tie it to a service.
 
     The agent finds the interface by the address's network, and announces the address by gratuitous ARP: after a start,
     and with each monitor (`quorate/node/agents/address.sh`). With `drains`, a stop has time for `before_stop`.
+    Without `fenced`, it moves before its lost node is fenced (`quorate.node.membership`).
     """
     hosts = tuple(hosts)
     return Part(
@@ -35,7 +42,14 @@ def floating_address(
                     Operation("stop", timeout=stretched(20, cluster) + (DRAIN_LIMIT if drains else 0)),
                     Operation("monitor", timeout=60, interval=interval(10, cluster)),
                 ),
+                meta={} if fenced else {"requires": "quorum"},
             ),
         ),
         constraints=only_on(resource, hosts, cluster),
     )
+
+
+def unfenced(resources: Iterable[Resource]) -> dict[str, str]:
+    """By resource: the addresses that move without fencing, with their prefixes."""
+    found = (each for each in resources if each.meta.get("requires") == "quorum")
+    return {each.id: "{ip}/{cidr_netmask}".format_map(each.primitive.parameters) for each in found}

@@ -87,7 +87,11 @@ def _files(own: tuple[File, ...], cluster: Cluster) -> tuple[File, ...]:
         *own,
         messaging.FAILOVER,
         launcher(PROGRAM, "patches/compute_node", restarts=(COMPUTE,)),
-        File(f"/etc/systemd/system/{COMPUTE}", (COMPUTE_UNIT,), restarts=(COMPUTE,)),
+        File(
+            f"/etc/systemd/system/{COMPUTE}",
+            (COMPUTE_UNIT + (WITH_RECOVERY if cluster.evacuation else ""),),
+            restarts=(COMPUTE,),
+        ),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),
         File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT,), restarts=(METADATA,)),
     )
@@ -121,6 +125,8 @@ def settings(host: str, cluster: Cluster) -> Settings:
         | _processor(node.cpu_model)
         | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
         **key_manager.client(cluster),
+        # The folder of a server that was evacuated would block its live migration to this node.
+        **({"workarounds": {"ensure_libvirt_rbd_instance_dir_cleanup": Default("true")}} if cluster.evacuation else {}),
         "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},
     }
@@ -182,6 +188,8 @@ LimitNOFILE=65535
 [Install]
 WantedBy=multi-user.target
 """
+
+WITH_RECOVERY = "\n[Service]\nEnvironment=QUORATE_EVACUATE=1\n"
 
 METADATA_UNIT = f"""\
 [Unit]

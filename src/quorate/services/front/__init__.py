@@ -123,10 +123,11 @@ def _drain(resource: str, address: IPv4Interface, cluster: Cluster) -> Part:
 
 
 def balanced_address(resource: str, address: IPv4Interface, cluster: Cluster, *, drains: bool = False) -> Part:
-    """An address on which every HAProxy listens."""
+    """An address on which every HAProxy listens. It needs fencing only where no ARP probe can find its last owner."""
+    fenced = network_of(address, cluster).link != "ethernet"
     return join(
         [
-            floating_address(resource, address, cluster.nodes, cluster, drains=drains),
+            floating_address(resource, address, cluster.nodes, cluster, drains=drains, fenced=fenced),
             Part(
                 constraints=(
                     Colocation(f"{resource}-with-balancer", resource, BALANCERS),

@@ -456,7 +456,8 @@ def authtoken(service: str, account: str, cluster: Cluster) -> dict[str, str | T
     """For `[keystone_authtoken]`: how a service validates its clients' tokens."""
     return service_user(service, account, cluster) | {
         "www_authenticate_uri": internal_url(5000, cluster),
-        "memcached_servers": ",".join(memcached.servers(cluster, tuple(cluster.nodes))),
+        # Only this node's cache. Otherwise a failover would wait for a dead one, and then validate its tokens again.
+        "memcached_servers": f"127.0.0.1:{memcached.PORT}",
         # The key keeps others from reading or forging the results in memcached. Each service has its own key. It is
         # the account's password, so that the state folders of older clusters have it.
         "memcache_security_strategy": "ENCRYPT",

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate import node
-from quorate.design import evacuation, monitoring
+from quorate.design import evacuation, membership, monitoring
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Host, Hosts
@@ -33,6 +33,8 @@ from quorate.steps.host.units import WITHOUT_SYSV
 from quorate.steps.removal import aside
 from quorate.steps.step import Phase, View
 
+DAEMONS = {each.SETTINGS: each.UNIT for each in (evacuation, membership, monitoring)}
+"""Quorate's own units, by the file with their settings."""
 PLACES = frozenset(
     {
         *(
@@ -41,7 +43,7 @@ PLACES = frozenset(
         ),
         f"{fingerprints.FOLDER}*",
         "/etc/quorate/firewall.*",
-        monitoring.SETTINGS,
+        *DAEMONS,
         "/etc/quorate/haproxy.cfg",
         "/etc/quorate/image-paste.ini",
         "/etc/systemd/system/*.d/quorate.conf",
@@ -170,8 +172,7 @@ async def remove(host: Host, paths: Iterable[str], say: Say) -> None:
     """Removes files with all that belongs to them, and stops the units that systemd has started for them."""
     paths = [path for path in paths if not await _is_in_use(host, path, say)]
     units = [unit for unit in STARTED if f"/etc/systemd/system/{unit}.d/quorate.conf" in paths]
-    units += [monitoring.UNIT] if monitoring.SETTINGS in paths else []
-    units += [evacuation.UNIT] if evacuation.SETTINGS in paths else []
+    units += [unit for settings, unit in DAEMONS.items() if settings in paths]
     if units:
         await host.run("systemctl", "disable", "--now", "--quiet", "--", *units, under=WITHOUT_SYSV, timeout=120)
     for listed in [path for path in paths if path.startswith(own_files.LISTS)]:

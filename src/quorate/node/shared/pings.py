@@ -1,4 +1,4 @@
-"""Which compute nodes answer ICMP echo requests, at any of their addresses.
+"""Which nodes answer ICMP echo requests, at any of their addresses.
 
 The kernel answers them. So neither a busy node nor a dead program looks like a dead node.
 """

@@ -1,0 +1,108 @@
+"""Lets nova-compute end each evacuation that it begins, with the server either complete here, or gone.
+
+Nova alone reports a failure while the server may run, for example after a lost answer of a conductor. Another attempt
+would start it twice. And after a restart, Nova ignores the evacuations that were interrupted.
+"""
+
+import functools
+import time
+from collections.abc import Callable
+from importlib import import_module
+from typing import Any
+
+from quorate.node.evacuation.stages import CLAIMED, FAILED
+from quorate.node.patches.evacuation_records import evacuations
+
+INTERVAL = 3
+
+
+def install() -> None:
+    """Call this before the manager is created."""
+    manager, errors = import_module("nova.compute.manager").ComputeManager, import_module("nova.exception")
+    rebuild, clean, set_status = (
+        manager.rebuild_instance,
+        manager._destroy_evacuated_instances,
+        manager._set_migration_status,
+    )
+    begun: set[int] = set()
+
+    @functools.wraps(rebuild)
+    def rebuild_instance(self: Any, context: Any, **options: Any) -> None:
+        record = options["migration"]
+        if not options["recreate"]:
+            rebuild(self, context, **options)
+        elif record and record.id not in begun:  # without a record, it was revoked before a conductor read it
+            begun.add(record.id)
+            try:
+                record.status, record.dest_compute = CLAIMED, self.host
+                record.save()
+                rebuild(self, context, **options)
+            except errors.InvalidMigrationState as error:
+                _log().warning("Ignoring an evacuation that was revoked or claimed: %s", error)
+            finally:
+                _insist(lambda: _conclude(self, context.elevated(), uuid=record.uuid))
+
+    def set_migration_status(record: Any, status: str) -> None:
+        if not record or record.migration_type != "evacuation":  # `_conclude` does it when the server is gone
+            set_status(record, status)
+
+    def destroy_evacuated_instances(self: Any, context: Any, nodes: Any) -> Any:
+        _conclude(self, context, host=self.host)
+        revoked = {
+            each.instance_uuid
+            for each in evacuations(context, FAILED, host=self.host)
+            if each.dest_compute == self.host
+        }
+        for instance in self._get_instances_on_driver(context) if revoked else ():
+            # Not the source or target of a migration, which also has a server of another host.
+            is_migrating = instance.vm_state == "resized" or (instance.task_state or "").startswith(("migr", "resize"))
+            if instance.uuid in revoked and instance.host != self.host and not is_migrating:
+                _remove(self, context, instance)
+        import_module("nova.utils").spawn(_start_helpers)
+        return clean(self, context, nodes)
+
+    manager.rebuild_instance, manager._destroy_evacuated_instances = rebuild_instance, destroy_evacuated_instances
+    manager._set_migration_status = staticmethod(set_migration_status)
+
+
+def _conclude(manager: Any, context: Any, **filters: str) -> None:
+    """Ends the claims of this node."""
+    for record in evacuations(context, CLAIMED, **filters):
+        if record.dest_compute != manager.host:
+            continue
+        instance = import_module("nova.objects").Instance.get_by_uuid(
+            context.elevated(read_deleted="yes"), record.instance_uuid
+        )
+        if instance.host != manager.host:
+            _remove(manager, context, instance)
+            if not instance.deleted and (instance.task_state or "").startswith("rebuild"):
+                manager._set_instance_obj_error_state(instance, clean_task_state=True)
+        record.status = "done" if instance.host == manager.host else FAILED
+        record.save()
+
+
+def _remove(manager: Any, context: Any, instance: Any) -> None:
+    """Stops and undefines this node's copy of a server. Its disks stay."""
+    if manager.driver.instance_exists(instance):
+        _log().warning("Removing the copy from an interrupted evacuation", instance=instance)
+        devices = manager._get_instance_block_device_info(context, instance)
+        manager.driver.destroy(context, instance, instance.get_network_info(), devices, destroy_disks=False)
+
+
+def _start_helpers() -> None:
+    """The privileged processes for ports and volumes. Each would delay the first evacuation by seconds."""
+    for helper in (import_module("vif_plug_ovs.privsep").vif_plug, import_module("os_brick.privileged").default):
+        helper.start()
+
+
+def _insist(work: Callable[[], None]) -> None:
+    while True:
+        try:
+            return work()
+        except Exception as error:  # of a broker, the database or libvirt
+            _log().warning("An evacuation can't be concluded yet: %r", error)
+            time.sleep(INTERVAL)
+
+
+def _log() -> Any:
+    return import_module("oslo_log.log").getLogger("nova-compute")

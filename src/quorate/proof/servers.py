@@ -1,0 +1,76 @@
+"""What `evacuate` can do for servers, as far as the cluster file shows. `site_findings` runs the rules."""
+
+from collections.abc import Iterator
+
+from quorate.cluster.evacuation import PATH, SERVERS, racks
+from quorate.cluster.findings import Path
+from quorate.cluster.model import Cluster
+from quorate.node.evacuation.stages import OVERDUE
+from quorate.proof.budget import FENCING
+from quorate.proof.dependencies.hardware import Hardware
+from quorate.proof.dependencies.tree import Tree
+
+RESTART = 46.0
+"""Seconds from the request until the lab's small server answers (docs/measured.md)."""
+
+
+def downtime(cluster: Cluster) -> float:
+    """The expected seconds for the first servers of a dead node."""
+    assert cluster.evacuation
+    return round(max(cluster.evacuation.after.seconds, OVERDUE) + FENCING + RESTART)
+
+
+def unprotected(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
+    """With `evacuate`, servers survive their compute node and their rack.
+
+    A server waits for its node if it has a local disk, if no other node is left, or if too many nodes fail together.
+    `quorate status` names the affected servers.
+
+    Fix: Keep disks in Ceph or on volumes. Spread the nodes over more racks, or raise `evacuate_at_most`.
+    """
+    if not cluster.evacuation:
+        return
+    path, most = (*PATH, "evacuate"), min(cluster.evacuation.at_most, len(cluster.compute_nodes) - 1)
+    if most < 1:
+        yield path, "servers have no second compute node to move to"
+        return
+    if "servers" not in cluster.ceph_uses:
+        yield path, "only servers that boot from a volume survive their node: all others have local disks"
+    for rack, names in racks(cluster).items():
+        if len(names) > most:
+            yield path, f"rack {rack} has {len(names)} compute nodes, but at most {most} can be evacuated together"
+
+
+def unfenced(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
+    """With `evacuate`, no single part takes down a compute node together with its fencing.
+
+    Its servers start elsewhere only when it is confirmed off. Without a fence device, an operator must confirm that.
+
+    Fix: Give the node a second power supply. A destroyed rack or room always needs an operator: waive that.
+    """
+    if not cluster.evacuation:
+        return
+    graph = Hardware(cluster)
+    gates = {name: [graph.alive(name), *graph.fencing_levels(name)] for name in cluster.compute_nodes}
+    tree = Tree(graph.gates, {}, {}, graph.parts, {}, {}, {}, {}, ())
+    parts = []
+    for part in cluster.facility.parts:
+        if part in tree.parts and any(map(tree.failing([part]).issuperset, gates.values())):
+            parts.append(part)
+    if parts:
+        yield (
+            (*PATH, "evacuate"),
+            f"compute nodes are down and can't be fenced after the loss of any of: {', '.join(parts)}",
+        )
+
+
+def too_slow(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
+    """The expected outage of an evacuated server is within the objective for `servers`.
+
+    It consists of detection, fencing, and the start of a small server in the lab. Larger systems boot longer.
+
+    Fix: Lower `evacuate_after`, or raise the objective.
+    """
+    if cluster.evacuation and downtime(cluster) > (allowed := cluster.objectives[SERVERS].downtime.total_seconds()):
+        what = f"servers are down for about {downtime(cluster):g} s with their node, but the objective is {allowed:g} s"
+        yield ("objectives", SERVERS, "downtime"), what
