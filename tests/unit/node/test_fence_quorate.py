@@ -150,11 +150,12 @@ def test_without_an_answer_it_is_up_to_fence_ipmilan(agent: Agent) -> None:
     assert agent.actions() == ["off", "on"]
 
 
-def test_a_node_that_stays_on_is_not_fenced(agent: Agent) -> None:
+@pytest.mark.parametrize("action", ["reboot", "off"])
+def test_a_node_that_stays_on_is_not_fenced(agent: Agent, action: str) -> None:
     agent.broken.touch()
     agent.status.write_text("6")
     agent.script.write_text(agent.script.read_text().replace('"$power_timeout"', "3"))
-    assert agent("reboot").returncode == 6
+    assert agent(action).returncode == 6
     assert agent.actions() == ["off"]
     assert agent.requests.read_text().split().count("status") > 1
 
@@ -181,13 +182,10 @@ def test_an_earlier_reboot_does_not_undo_off(agent: Agent) -> None:
     assert not agent.switched_on.exists()
 
 
-def test_off_needs_one_session_and_fails_while_the_node_is_on(agent: Agent) -> None:
-    agent.status.write_text("2")
-    (broken := agent.requests.with_name("broken")).touch()
-    assert agent("off").returncode == 2
-    broken.unlink()
+def test_off_needs_one_session(agent: Agent) -> None:
     assert agent("off").returncode == 0
-    assert agent.actions() == ["off"]
+    assert "off" in agent.requests.read_text()
+    assert agent.actions() == []
 
 
 @pytest.mark.parametrize("action", ["monitor", "status", "metadata"])
