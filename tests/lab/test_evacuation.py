@@ -152,6 +152,7 @@ def test_status_names_the_servers_that_wait_and_they_do(cloud: Site) -> None:
         openstack(cloud, "server", "stop", "off")
         reasons = {ids["a"]: "no room", ids["b"]: "no room", ids["out"]: "opted out"}
         await_that(lambda: protection(cloud) == {"running": 4, "unprotected": reasons, "racks": {}}, "the survey")
+        assert "1 of 4 running servers" in str(cloud.json("check", status=None)["findings"])
         guest = Guest(cloud)
         guest.machines.power_off(guest.host)
         guest.assert_has_left()

@@ -142,18 +142,8 @@ def _written(cloud: Site, address: str) -> int:
 
 def _get(cloud: Site, place: str) -> str:
     """A server's answer; empty without one."""
-    curl = (
-        "curl",
-        "--silent",
-        "--fail",
-        "--noproxy",
-        "*",
-        "--connect-timeout",
-        "3",
-        "--max-time",
-        "30",
-        f"http://{place}",
-    )
+    limits = ("--connect-timeout", "3", "--max-time", "30")
+    curl = ("curl", "--silent", "--fail", "--noproxy", "*", *limits, f"http://{place}")
     command = [QUORATE, "lab", "run", "--file", cloud.file, "--", *curl]
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 

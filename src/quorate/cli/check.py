@@ -20,6 +20,7 @@ from quorate.cluster.loading import Loaded
 from quorate.errors import InputError
 from quorate.hosts import Endpoint, Hosts
 from quorate.live.survey import survey
+from quorate.monitoring import last_survey
 from quorate.proof import services, site_findings
 from quorate.proof.budget import budgets, with_dependencies
 from quorate.proof.check import Examined, examine, failure_of, what_if
@@ -86,8 +87,9 @@ class Topology:
     def findings(self) -> list[Finding]:
         """The weaknesses, each with a fix for this cluster."""
         found = topology.findings(self.study, self.name, self.file.line, helping(self.fixes))
-        of_backups = backup_warnings.recorded(self.file.cluster, Path(self.name).with_suffix(".quorate"))
-        return [*found, *site_findings.findings(self.file, self.name, *of_backups)]
+        folder = Path(self.name).with_suffix(".quorate")
+        of_backups = backup_warnings.recorded(self.file.cluster, folder)
+        return [*found, *site_findings.findings(self.file, self.name, *of_backups, last_survey.problem(folder))]
 
 
 def _today() -> date:

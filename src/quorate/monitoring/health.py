@@ -10,6 +10,7 @@ from quorate.design.model import Design
 from quorate.hosts import Hosts
 from quorate.live import State, ovn, protection, reserves, unmet
 from quorate.live.protection import Protection
+from quorate.monitoring import last_survey
 from quorate.site import Site
 from quorate.steps.host import clocks
 from quorate.steps.removal import aside
@@ -68,4 +69,5 @@ async def look(site: Site, hosts: Hosts, state: State) -> Health:
     if not site.cluster.evacuation:
         return Health(state, missing, warnings, in_nova, unused)
     servers = await protection.look(hosts, state.active.get("compute"))
+    last_survey.record(site.folder, servers)
     return Health(state, missing + servers.missing, warnings + servers.warnings, in_nova, unused, servers)

@@ -1,4 +1,4 @@
-"""What `evacuate` can do for servers, as far as the cluster file shows. `site_findings` runs the rules."""
+"""What `evacuate` can do for servers. `site_findings` runs the rules."""
 
 from collections.abc import Iterator
 
@@ -20,17 +20,20 @@ def downtime(cluster: Cluster) -> float:
     return round(max(cluster.evacuation.after.seconds, OVERDUE) + FENCING + RESTART)
 
 
-def unprotected(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
+def unprotected(cluster: Cluster, survey: str) -> Iterator[tuple[Path, str]]:
     """With `evacuate`, servers survive their compute node and their rack.
 
-    A server waits for its node if it has a local disk, if no other node is left, or if too many nodes fail together.
-    `quorate status` names the affected servers.
+    A server waits for its node if it has a local disk, if no other node has room, or if too many nodes fail together.
+    The state folder has the affected servers from the last `quorate status`.
 
-    Fix: Keep disks in Ceph or on volumes. Spread the nodes over more racks, or raise `evacuate_at_most`.
+    Fix: Keep disks in Ceph or on volumes. Add nodes, spread them over more racks, or raise `evacuate_at_most`. Then
+    run `quorate status`.
     """
     if not cluster.evacuation:
         return
     path, most = (*PATH, "evacuate"), min(cluster.evacuation.at_most, len(cluster.compute_nodes) - 1)
+    if survey:
+        yield path, survey
     if most < 1:
         yield path, "servers have no second compute node to move to"
         return

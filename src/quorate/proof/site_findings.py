@@ -108,7 +108,7 @@ SITE_RULES: dict[str, tuple[Rule, Check]] = {
 }
 
 
-def findings(file: Loaded, source: str, unverified: str = "", failing: str = "") -> list[Finding]:
+def findings(file: Loaded, source: str, unverified: str = "", failing: str = "", survey: str = "") -> list[Finding]:
     """All findings.
 
     Args:
@@ -116,14 +116,16 @@ def findings(file: Loaded, source: str, unverified: str = "", failing: str = "")
         source: its name.
         unverified: why no backup is known to be good. Empty if one is, or if nothing is known.
         failing: likewise, why there is no recent backup.
+        survey: likewise, the running servers that wouldn't survive their node.
     """
     cluster = file.cluster
+    recorded: dict[Check, str] = {backup_unverified: unverified, backup_failing: failing, servers.unprotected: survey}
     bmcs = (file.origins.get(("nodes", name, "bmc", "ipmi"), "") for name in cluster.nodes)
     is_site = bool(cluster.facility.parts) and not any(origin.startswith(DEFAULT) for origin in bmcs)
     return [
         Finding(rule.code, rule.severity, rule.subject, spot, what, rule.why, rule.fix)
         for rule, check in SITE_RULES.values()
         if is_site or check not in (shared_network, no_backup)
-        for path, what in check(cluster, failing if check is backup_failing else unverified)
+        for path, what in check(cluster, recorded.get(check, ""))
         for spot in (Spot(source, file.line(path), str(path[1])),)
     ]

@@ -9,6 +9,8 @@ from quorate.cluster.loading import load, read
 from quorate.cluster.twin import twin
 from quorate.design import evacuation, secret_names, work_out
 from quorate.errors import InputError
+from quorate.live.protection import Protection
+from quorate.monitoring import last_survey
 from quorate.proof.site_findings import findings
 
 PLAIN = (Path(__file__).parents[3] / "examples/cloud-ceph.yaml").read_text()
@@ -68,3 +70,14 @@ def test_a_twin_logs_in_to_no_bmc_of_the_site():
 )
 def test_check_names_the_limits(file, codes):
     assert [each.code for each in findings(read(file, "f"), "f")] == [f"servers-{each}" for each in codes.split()]
+
+
+def test_check_has_the_last_complete_survey(tmp_path):
+    def after(found):
+        last_survey.record(tmp_path, found)
+        return " ".join(each.what for each in findings(read(text(), "f"), "f", survey=last_survey.problem(tmp_path)))
+
+    said = after(Protection([], 3, {"a": "no room"}, {"r1": 2}))
+    assert "2 of 3" in said and "a (no room)" in said and "rack r1" in said
+    assert after(Protection(["no report"])) == said
+    assert not after(Protection([], 3, {"a": "opted out"}))
