@@ -55,9 +55,8 @@ def read(nova: Nova, targets: Mapping[str, Record], servers: Sequence[Record], g
     needs: dict[str, Counter[str]] = {}
     for provider in nova.placement("resource_providers")["resource_providers"]:
         if name := hosts.get(provider["root_provider_uuid"], ""):
-            for server, own in nova.placement(f"resource_providers/{provider['uuid']}/allocations")[
-                "allocations"
-            ].items():
+            allocations = nova.placement(f"resource_providers/{provider['uuid']}/allocations")["allocations"]
+            for server, own in allocations.items():
                 if places.get(server) == name:  # an evacuated server keeps its room on the old node until that returns
                     needs.setdefault(server, Counter()).update(own["resources"])
     apart: dict[str, tuple[str, int, Counter[str]]] = {}
