@@ -15,7 +15,7 @@ successors own resource agents that replace others in clusters of earlier releas
 """
 
 from quorate.cluster.model import Cluster
-from quorate.design.evacuation import recovery
+from quorate.design.evacuation import compute_devices, recovery
 from quorate.design.fencing import devices, fencing
 from quorate.design.firewall import firewall
 from quorate.design.membership import watchers
@@ -53,6 +53,7 @@ def work_out(cluster: Cluster) -> Design:
         endpoints=whole.endpoints,
         accounts=whole.accounts,
         fence_devices=fence_devices,
+        compute_fence_devices=tuple(each for own in compute_devices(cluster).values() for each in own),
         problems=whole.problems,
         region=cluster.region,
         compute_hosts={name: _host(name, whole, cluster) for name in cluster.compute_nodes},

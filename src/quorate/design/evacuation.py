@@ -35,12 +35,17 @@ WantedBy=multi-user.target
 """
 
 
+def compute_devices(cluster: Cluster) -> dict[str, list[FenceDesign]]:
+    """The fence devices by compute node. Without `evacuate`, none is used."""
+    nodes = cluster.compute_nodes if cluster.evacuation else {}
+    return {name: [*fencing.devices_of(name, node.bmc)] for name, node in nodes.items() if node.bmc}
+
+
 def recovery(cluster: Cluster) -> Part:
     """The program on all controllers, because each can have the API address."""
     if not cluster.evacuation:
         return Part()
-    nodes = cluster.compute_nodes
-    devices = {name: [*fencing.devices_of(name, node.bmc)] for name, node in nodes.items() if node.bmc}
+    nodes, devices = cluster.compute_nodes, compute_devices(cluster)
     settings = {
         "address": str(cluster.front.ip),
         "identity": f"https://{cluster.front.ip}:{identity.PORT}",

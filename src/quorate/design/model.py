@@ -76,6 +76,8 @@ class Design:
     """The compute nodes."""
     region: str = REGION
     fence_devices: tuple[FenceDesign, ...] = ()
+    compute_fence_devices: tuple[FenceDesign, ...] = ()
+    """With `evacuate`. They aren't in the CIB."""
 
     @property
     def all_hosts(self) -> dict[str, HostDesign]:

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 from lxml import etree
+from ruamel.yaml import YAML
 from tests.ports import NETWORK, free_port
 from tests.programs import need
 from tests.unit.converge import settled
@@ -21,9 +22,10 @@ from quorate import node
 from quorate.cli import lab_bmcs
 from quorate.cli.lab_spec import spec_of
 from quorate.cluster import schema_bmc
+from quorate.cluster.loading import load
 from quorate.cluster.twin_bmcs import lab_outlet
 from quorate.converge import steps
-from quorate.design import cib, evacuation
+from quorate.design import cib, evacuation, work_out
 from quorate.errors import Refused
 from quorate.hosts.facts import CommandOutput
 from quorate.node.agents import fence_any
@@ -132,7 +134,7 @@ def test_a_reboot_switches_off_and_later_on(bench, bmc):
     await_that(lambda: bench.actions() == ["off", "on"])
     assert bench.fence("off") == 0
     assert bench.power.read_text() == "off"
-    with pytest.raises(Refused, match='reports "off" while the node runs'):
+    with pytest.raises(Refused, match='reports "off"'):
         bench.check()
 
 
@@ -184,6 +186,27 @@ def test_a_bmc_that_hangs_stops_only_a_new_cluster(bench):
             bench.check()
         bench.check(settled.settled())
     assert bench.said[0].startswith("Warning: the BMC of ctl1")
+
+
+def test_the_bmc_of_a_compute_node_is_tested_and_the_node_may_be_off(bench):
+    bench.start(IPMI)
+    cloud = YAML(typ="safe").load(Path(__file__).parents[3] / "examples/cloud-ceph.yaml")
+    bmcs = (IPMI | {"port": bench.port}, {"ipmi": f"{NETWORK}.9.5"})
+    cloud["compute-nodes"] = {f"cmp{n}": {"bmc": bmc} for n, bmc in enumerate(bmcs, 1)}
+    design = work_out(load(json.dumps(cloud).encode(), "cloud.yaml"))
+    design = dataclasses.replace(design, fence_devices=(), compute_fence_devices=design.compute_fence_devices[:1])
+
+    def check(password):
+        files = [write(name, file, lambda _: password) for name, host in design.hosts.items() for file in host.files]
+        asyncio.run(CheckFenceDevices.before(files, design).do(bench, settled.settled(), bench.said.append))
+
+    with pytest.raises(Refused, match=r"(?s)rejects the log-in.*`compute-nodes.cmp1.bmc`.*secrets/bmc-cmp1"):
+        check(b"mistaken")
+    check(bench.site.secret("bmc-ctl1"))
+    bench.power.write_text("off")
+    check(bench.site.secret("bmc-ctl1"))
+    (warning,) = bench.said
+    assert warning.startswith("Warning: the BMC of cmp1") and "If the node runs" in warning
 
 
 def test_only_changed_devices_are_tested():

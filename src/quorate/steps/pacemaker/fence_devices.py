@@ -1,7 +1,7 @@
 """Tests new and changed fence devices, before their settings replace those that may work.
 
 The test needs the agents, so it follows the packages. Unchanged devices are left to Pacemaker's monitors: they cost
-`apply` no time, and a dead BMC doesn't prevent other changes.
+`apply` no time, and a dead BMC doesn't prevent other changes. Neither does a compute node that is off or unplugged.
 """
 
 import asyncio
@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from quorate import node
+from quorate.design import evacuation
 from quorate.design.model import Design, FenceDesign
 from quorate.errors import Refused
 from quorate.hosts import Hosts, pacemaker
@@ -40,8 +41,8 @@ PROBLEMS = {
         "silent if the user or {secrets} is wrong.",
     ),
     "off": (
-        'reports "off" while the node runs',
-        "It may belong to another machine. Correct the address or `plug` in {key}, or switch it on.",
+        'reports "off"',
+        "If the node runs, it may belong to another machine. Correct the address or `plug` in {key}, or switch it on.",
     ),
     "agent": ("has an agent that isn't installed, or can't run", "Correct `agent` or `package` in {key}."),
     "option": ("has options that its agent doesn't know", "Correct them in {key}. The agent's manual page lists all."),
@@ -78,14 +79,20 @@ class CheckFenceDevices:
     def _due(self, view: View) -> list[FenceDesign]:
         is_new, status = WriteInitialConfiguration(self.design).differs(view), pacemaker.quorate_status(view)
 
+        def is_written(path: str, device: FenceDesign) -> bool:
+            # A new node lacks the files of all devices, which changes none of them.
+            return all(self.files[host, path].differs(view) for host in self._users(device))
+
         def has_changed(device: FenceDesign) -> bool:
             if status and status.cib is not None and _configured(device, status) != device.resource.parameters:
                 return True
-            # A new node lacks the files of all devices, which changes none of them.
-            users = self._users(device)
-            return any(all(self.files[host, file.path].differs(view) for host in users) for file in device.files)
+            return any(is_written(file.path, device) for file in device.files)
 
-        return [each for each in self.design.fence_devices if self._users(each) and (is_new or has_changed(each))]
+        due = [each for each in self.design.fence_devices if self._users(each) and (is_new or has_changed(each))]
+        others = self.design.compute_fence_devices
+        if others and is_written(evacuation.SETTINGS, others[0]):  # it has the parameters of all of them
+            return [*due, *others]
+        return due + [each for each in others if any(is_written(file.path, each) for file in each.files)]
 
     def _users(self, device: FenceDesign) -> list[str]:
         return [host for host in self.design.hosts if host != device.target]
@@ -99,8 +106,13 @@ class CheckFenceDevices:
                 host, result, detail = await self._ask(hosts, device)
             if result == "on":
                 return ""
-            words = _words(device, host, result, detail)
-            if result in SILENT and _is_no_worse(device, pacemaker.quorate_status(view)):
+            if device.target in self.design.hosts:
+                words = _words(device, "nodes", host, result, detail)
+                is_tolerated = result in SILENT and _is_no_worse(device, pacemaker.quorate_status(view))
+            else:
+                words = _words(device, "compute-nodes", host, result, detail)
+                is_tolerated = result in (*SILENT, "off")
+            if is_tolerated:
                 say(f"Warning: {words}")
                 return ""
             return f"\n  {words}"
@@ -140,9 +152,9 @@ def _is_no_worse(device: FenceDesign, status: pacemaker.ClusterStatus | None) ->
     return bool(status and _configured(device, status) and not status.active_on(device.resource.id))
 
 
-def _words(device: FenceDesign, host: str, result: str, detail: str) -> str:
+def _words(device: FenceDesign, section: str, host: str, result: str, detail: str) -> str:
     what, todo = PROBLEMS[result]
-    name, key = "the BMC", f"nodes.{device.target}.bmc"
+    name, key = "the BMC", f"{section}.{device.target}.bmc"
     if device.outlet:
         name, key = f"outlet {device.outlet}", f"{key}.outlets.{device.outlet}"
     secrets = [f"secrets/{each.name}" for file in device.files[:1] for each in file.content if isinstance(each, Secret)]
