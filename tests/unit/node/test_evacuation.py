@@ -240,6 +240,18 @@ def test_a_server_moves_when_there_is_room():
     assert cloud.moved == ["a"]
 
 
+def test_a_server_without_room_is_tried_once_more_when_another_node_returns():
+    cloud = Cloud()
+    cloud.broken = {"room", "supply"}
+    cloud.set_stage({"host": "cmp3"}, None)
+    cloud.set_power("off")
+    cloud.run(1100)
+    before = len(cloud.moves)
+    cloud.nodes["cmp3"]["status"] = "enabled"
+    cloud.run(60)
+    assert len(cloud.moves) == before + 1
+
+
 def test_a_stuck_evacuation_is_repeated_only_when_its_target_is_fenced():
     cloud = Cloud()
     cloud.TAKES, cloud.broken = 10**6, {"supply"}

@@ -11,6 +11,7 @@ The stage and the evacuations are in Nova's database. So another controller can 
 the database fences nothing.
 """
 
+import math
 import sys
 import time
 from collections.abc import Callable, Mapping
@@ -45,6 +46,8 @@ class Recovery:
         """By node: `updated_at` at its return. A new stage sets that too, so only a change proves a report."""
         self._listed: dict[str, tuple[float, object, list[Server]]] = {}
         self._calm_until = 0.0
+        self._usable_since: dict[str, float] = {}
+        """The nodes that can take servers."""
         self.is_busy = self.is_moving = False
         """Whether the next round should follow at once, and whether evacuations are under way."""
 
@@ -53,6 +56,8 @@ class Recovery:
         self.is_busy, self.is_moving, found = False, False, []
         services = {name: each for name, each in self._nova.services().items() if name in self._pings.missed}
         watched = {name: each for name, each in services.items() if not is_left_alone(each)}
+        usable = (name for name, each in services.items() if (each["status"], each["state"]) == ("enabled", "up"))
+        self._usable_since = {name: self._usable_since.get(name, time.monotonic()) for name in usable}
         for name, service in services.items():
             if service["disabled_reason"] != self._switching.get(name, (None,))[0]:
                 self._switching.pop(name, None)  # an operator has intervened; an old "off" proves nothing later
@@ -115,8 +120,9 @@ class Recovery:
         if is_alive and not any(each.must_leave for each in left):
             return self._enter(service, stages.RETURNING)
         fenced, due, moving = _fenced(watched), [], 0
+        since_more_room = time.monotonic() - max(self._usable_since.values(), default=-math.inf)
         for each in left:
-            if not each.is_due(fenced):
+            if not each.is_due(fenced, since_more_room):
                 is_lost = any(self._pings.missed.get(target, 0) >= self._settings["after"] for target in each.targets)
                 moving += bool(each.under_way) and not each.is_stuck and not is_lost
             elif (is_dead or each.must_leave) and self._may_try(each.record["id"], "evacuate"):

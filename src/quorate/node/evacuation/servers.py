@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from quorate.node.evacuation import properties
 from quorate.node.evacuation.nova import STATE, TASK, Record, age
-from quorate.node.evacuation.stages import CLAIM_LIMIT, CLAIMED, FAILED, REQUESTED, SUCCEEDED
+from quorate.node.evacuation.stages import CLAIM_LIMIT, CLAIMED, FAILED, NO_ROOM, REQUESTED, SUCCEEDED
 
 LOCAL_TASKS = ("reboot", "image_")
 """During other tasks, a server may already run on a second node, or isn't meant to run."""
@@ -75,8 +75,11 @@ class Server:
             return f"state {record[STATE]}"
         return f"task {record[TASK]}" if record[TASK] and not record[TASK].startswith(LOCAL_TASKS) else ""
 
-    def is_due(self, fenced: Collection[str]) -> bool:
-        """Whether to evacuate it now, with these nodes off. The pause doubles after each failure."""
+    def is_due(self, fenced: Collection[str], since_more_room: float) -> bool:
+        """Whether to evacuate it now, with these nodes off. The pause doubles after each failure.
+
+        If it lacked room, a node that has become usable since then ends the pause.
+        """
         if self.under_way:
             return all(
                 each["dest_compute"] in fenced
@@ -84,7 +87,9 @@ class Server:
                 else age(each["created_at"]) > CLAIM_LIMIT + 2
                 for each in self.under_way
             )
-        pause = min(LONGEST_PAUSE, (FIRST_PAUSE << len(self.attempts)) // 2)
+        pause: float = min(LONGEST_PAUSE, (FIRST_PAUSE << len(self.attempts)) // 2)
+        if self.attempts and self.attempts[0]["status"] == NO_ROOM:
+            pause = min(pause, since_more_room + 1)  # Nova's times are whole seconds
         return not self.obstacle and (not self.attempts or age(self.attempts[0]["created_at"]) > pause)
 
     @property
