@@ -101,7 +101,8 @@ def _of_plan(plan: Course) -> Iterator[str]:
         f"({'not seen' if at is None else seconds(at, 1)})"
         for step, at in zip(plan.steps, times, strict=False)
     )
-    yield f"Recovery plan of Pacemaker's scheduler, with the time of each step: {steps or 'nothing to do'}."
+    if steps:
+        yield f"Recovery plan of Pacemaker's scheduler, with the time of each step: {steps}."
     for service, takes in plan.takes.items():
         measured = plan.downtimes.get(service)
         yield (
