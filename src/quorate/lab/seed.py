@@ -45,6 +45,8 @@ def write(spec: LabSpec, name: str, folder: Path, public_key: str) -> str:
         "etc/ssh/ssh_host_ed25519_key": (host_key.read_text(), 0o600),
         "etc/ssh/ssh_host_ed25519_key.pub": (public_host_key, 0o644),
         "root/.ssh/authorized_keys": (public_key, 0o600),
+        # Otherwise each login waits for a new `systemd --user`: on a busy lab for longer than SSH's keepalive.
+        **{f"var/lib/systemd/linger/{user}": ("", 0o644) for user in ("root", spec.user) if user},
     }
     if spec.machine(name).has_switch:
         tunnels = IPv4Interface((TUNNELS_NETWORK[11 + spec.index(name)], TUNNELS_NETWORK.prefixlen))
