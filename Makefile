@@ -1,4 +1,4 @@
-.PHONY: cloud demo test test-long check manual unit setup down
+.PHONY: cloud demo test test-long check images manual unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
@@ -12,8 +12,13 @@ demo:
 	@began=$$(date +%s); ./scripts/setup && .venv/bin/quorate demo --file $(FILE) --began $$began
 
 # All checks and all tests, those on real nodes included (they need root, and say so where there is none).
-test: check unit
+test: setup
+	@$(MAKE) --no-print-directory --jobs=2 check images
+	@$(MAKE) --no-print-directory unit
 	.venv/bin/pytest tests/lab
+
+images: setup
+	.venv/bin/python -m tests.lab.images
 
 check: manual
 	.venv/bin/ruff check

@@ -19,9 +19,12 @@ from typing import Any
 
 import pytest
 
+from quorate.lab import Lab
+
 QUORATE = Path(sys.executable).parent / "quorate"
 EXAMPLES = Path(__file__).parents[2] / "examples"
 CLUSTER_FILE = EXAMPLES / "database.yaml"
+REFERENCE = (EXAMPLES / "cloud-ceph.yaml").read_text().replace("services:\n", "services:\n  key-manager:\n")
 ORDER = """
     interrupted_apply lab twin apply links slow_probe two_primaries power_loss must_fail production recover backup
     drills galera move_to_galera total_loss openstack planned_work wires converging volumes kernel_cloud
@@ -65,11 +68,10 @@ class Site:
         return json.loads(self.quorate(*words, "--output", "json", status=status, timeout=timeout).stdout)
 
     def on(self, node: str, *command: str, check: bool = True) -> str:
-        """Runs a command on a node, as root."""
-        words = ["lab", "ssh", "--file", str(self.file), node, "--", shlex.join(command)]
-        done = subprocess.run(
-            [QUORATE, *words], capture_output=True, text=True, errors="replace", timeout=120, check=False
-        )
+        """Runs a command on a node, as root. Like `quorate lab ssh`, without the second that it takes to start."""
+        machines = Lab(self.state / "lab")
+        argv = machines.namespace.argv(*machines.ssh_argv(node, (shlex.join(command),)))
+        done = subprocess.run(argv, capture_output=True, text=True, errors="replace", timeout=120, check=False)
         if check:
             assert done.returncode == 0, f"{command} on {node}: {done.stdout}{done.stderr}"
         return done.stdout + done.stderr
@@ -181,7 +183,7 @@ def openstack(request: pytest.FixtureRequest) -> Site:
 @pytest.fixture(scope="session")
 def _reference(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     example = tmp_path_factory.mktemp("ceph") / "example.yaml"
-    example.write_text((EXAMPLES / "cloud-ceph.yaml").read_text().replace("services:\n", "services:\n  key-manager:\n"))
+    example.write_text(REFERENCE)
     for site in lab(example.with_name("cloud.yaml"), example):
         site.quorate("demo", timeout=2300)
         yield site
@@ -215,9 +217,12 @@ def await_that(condition: Callable[[], bool], what: str, limit: float = 180) -> 
 
 def assert_quick_without_changes(site: Site) -> None:
     """`apply` finds nothing to do, in seconds; the fastest run counts, as monitors share the nodes' processors."""
-    runs = [site.json("apply") for _ in range(4)]
-    assert not any(run["changed"] for run in runs)
-    assert min(run["seconds"] for run in runs) < 20
+    for _ in range(4):
+        run = site.json("apply")
+        assert not run["changed"]
+        if run["seconds"] < 20:
+            return
+    pytest.fail(f"`apply` without changes took {run['seconds']:.0f} s")
 
 
 OBJECTIVES = "objectives: {default: {downtime: 180s}}\n"

@@ -42,6 +42,7 @@ services:
   database: {replicated_by: galera}
   identity:
 """
+TWIN = twin(FILE.encode(), "site.yaml").text
 
 
 @pytest.fixture(scope="module")
@@ -51,7 +52,7 @@ def empty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         yield Site(Path(there))
         return
     example = tmp_path_factory.mktemp("small") / "example.yaml"
-    example.write_text(twin(FILE.encode(), "site.yaml").text)
+    example.write_text(TWIN)
     yield from lab(example.with_name("small.yaml"), example, "--nodes", "containers")
 
 
@@ -110,6 +111,7 @@ def test_a_discovered_file_has_the_same_hosts(small: Site) -> None:
     assert {str(each.cidr): each.mtu for each in found.networks.values()}["10.22.0.0/24"] == 9000
 
 
+@pytest.mark.long
 @pytest.mark.needs("slapd")
 def test_a_user_from_ldap_logs_in(small: Site, tmp_path: Path) -> None:
     """With the settings from the manual."""

@@ -1,10 +1,11 @@
 """A twin of a site is broken by the names of its parts, and healed."""
 
+import subprocess
 from collections.abc import Iterator
 
 import pytest
 
-from .conftest import Site
+from .conftest import QUORATE, Site
 
 
 @pytest.fixture
@@ -26,6 +27,7 @@ def reaches(site: Site, node: str, address: str) -> bool:
 
 
 def test_parts_fail_with_all_that_hangs_on_them_and_come_back(whole: Site) -> None:
+    assert subprocess.check_output([QUORATE, "lab", "ssh", "--file", whole.file, "ctl1", "hostname"]) == b"ctl1\n"
     assert reaches(whole, "ctl1", "10.22.0.12")
     whole.quorate("lab", "fail", "ctl3", "storage")
     assert machines(whole) == {

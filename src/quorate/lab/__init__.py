@@ -4,6 +4,7 @@ Other packages reach a lab node as they reach a real one: by SSH, and for fencin
 
 lab                 the whole lab: start, status, failures, removal
 spec                the description of a lab and of its failures, as plain data
+software            the kernel and the images of one lab
 kernel              a User Mode Linux kernel that starts on this host (cached)
 image               the machines' root file systems (cached)
 guest               the system of a small server for the lab's cloud (cached)

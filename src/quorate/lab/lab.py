@@ -16,7 +16,7 @@ import shutil
 import stat
 import sys
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Interface
@@ -24,14 +24,14 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from quorate.errors import LabError
-from quorate.lab import access, ceph, container, image, kernel, names
+from quorate.lab import access, ceph, container, names
 from quorate.lab.command import run
 from quorate.lab.duplicate_address import OtherHost
 from quorate.lab.machine import Condition, Machine
 from quorate.lab.network import Namespace, bridges
 from quorate.lab.process import Process
-from quorate.lab.spec import DamageSpec, DropSpec, LabSpec, Nodes, SoftwareSpec
-from quorate.lab.system import Boot
+from quorate.lab.software import Software, build_software
+from quorate.lab.spec import DamageSpec, DropSpec, LabSpec, Nodes
 from quorate.progress import Progress, Say
 
 T = TypeVar("T")
@@ -53,21 +53,6 @@ class MachineStatus:
     """The networks to which its link is cut."""
     console: tuple[str, ...]
     """The last lines of its console, if it crashed."""
-
-
-@dataclass(frozen=True)
-class _Software:
-    """What the machines run. It can't change while the lab exists, as their disks contain only changes to the image."""
-
-    linux: Path | None
-    """None for containers."""
-    options: tuple[str, ...]
-    images: Mapping[str, Path]
-    """By machine, and by the folder of Ceph."""
-
-    def boot(self, name: str) -> Boot:
-        """What a machine starts from."""
-        return Boot(self.images[name], self.linux, self.options)
 
 
 class Lab:
@@ -365,7 +350,7 @@ class Lab:
             raise LabError("there is no lab", where=str(self.folder), todo="run `quorate lab up`")
         return dict(json.loads(self._file.read_text()))
 
-    def _save(self, spec: LabSpec, software: _Software) -> None:
+    def _save(self, spec: LabSpec, software: Software) -> None:
         self.folder.mkdir(parents=True, exist_ok=True)
         for machine in spec.machines:
             (self.folder / machine.name).mkdir(exist_ok=True)
@@ -375,14 +360,14 @@ class Lab:
         new.write_text(json.dumps({"spec": spec.model_dump(mode="json"), "built": built}, indent=2))
         new.rename(self._file)
 
-    def _built(self) -> _Software:
+    def _built(self) -> Software:
         """The software of the existing lab. In those of earlier releases, all machines have the same image."""
         built = self._read()["built"]
         images = built.get("images") or {machine.name: built["image"] for machine in self.spec.machines}
         linux = built["linux"] and Path(built["linux"])
-        return _Software(linux, tuple(built["options"]), {name: Path(path) for name, path in images.items()})
+        return Software(linux, tuple(built["options"]), {name: Path(path) for name, path in images.items()})
 
-    def _software(self, spec: LabSpec, progress: Progress) -> _Software:
+    def _software(self, spec: LabSpec, progress: Progress) -> Software:
         """Kernel and images: those of the existing lab, else from the cache, else built now."""
         if self.exists():
             if self.spec.nodes is not spec.nodes:
@@ -406,16 +391,7 @@ class Lab:
                 where=str(self.folder),
                 todo="`quorate lab down`, then `quorate lab up`",
             )
-        found = None
-        if spec.nodes is Nodes.KERNELS:
-            with progress.phase("Kernel") as say:
-                found = kernel.find(say)
-                say(f"User Mode Linux {found.release} from {found.suite}")
-        wanted = {each.name: (found, spec.software(each.name)) for each in spec.machines}
-        wanted |= {ceph.FOLDER: (None, SoftwareSpec(packages=ceph.PACKAGES))} if spec.ceph else {}
-        with progress.phase("Images") as say:
-            images = image.build_all(wanted, say)
-        return _Software(found.binary if found else None, found.options if found else (), images)
+        return build_software(spec, progress)
 
     # Processes
 
