@@ -154,6 +154,7 @@ def test_a_new_address_of_the_database_costs_one_announced_restart(site: Site) -
         site.quorate("apply")
 
 
+@pytest.mark.long
 def test_during_standby_apply_ends_and_status_names_one_cause(site: Site) -> None:
     _, other = site.pair()
     site.on("ctl3", "crm_standby", "--node", other, "--update", "on")

@@ -27,6 +27,7 @@ def assert_writes(site: Site, address: str) -> None:
     await_that(lambda: _written(site, address) > before, "the server answers and writes")
 
 
+@pytest.mark.long
 def test_a_restored_network_and_floating_ip_work(reference: Site, tmp_path: Path) -> None:
     fixed, floating = first(reference)["addresses"]["first"]
     port = openstack(reference, "port", "list", f"--fixed-ip=ip-address={fixed}", "-f", "value", "-c", "ID")

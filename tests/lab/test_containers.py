@@ -85,6 +85,7 @@ def test_an_isolated_node_gives_up_the_address_and_it_moves_without_fencing(gale
     make_ready(galera)
 
 
+@pytest.mark.long
 def test_a_killed_server_is_evicted_before_its_time_out(galera: Site) -> None:
     galera.await_ready()
     galera.on("ctl1", "pkill", "-KILL", "mariadbd")
@@ -94,6 +95,7 @@ def test_a_killed_server_is_evicted_before_its_time_out(galera: Site) -> None:
     assert "evs.suspect_timeout = PT3S" in galera.sql("ctl2", "SELECT @@wsrep_provider_options")
 
 
+@pytest.mark.long
 def test_a_stale_node_doesn_t_begin_after_a_power_cut_in_a_schema_change(galera: Site) -> None:
     galera.sql("ctl1", "CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY)")
     galera.sql("ctl1", "INSERT INTO d.t SELECT seq FROM d.seq_1_to_1000")
@@ -217,7 +219,8 @@ def test_apply_starts_a_server_whose_settings_it_has_repaired(galera: Site) -> N
     galera.await_ready()
 
 
-@pytest.mark.parametrize("ends", [("TERM", "TERM"), pytest.param(("TERM", "KILL"), marks=pytest.mark.long)], ids=str)
+@pytest.mark.long
+@pytest.mark.parametrize("ends", [("TERM", "TERM"), ("TERM", "KILL")], ids=str)
 def test_a_server_without_a_majority_does_not_block_the_others(galera: Site, ends: tuple[str, str]) -> None:
     make_ready(galera)
     galera.sql("ctl1", "CREATE OR REPLACE DATABASE apart; CREATE TABLE apart.t (id INT PRIMARY KEY) SELECT 1 AS id")

@@ -4,12 +4,12 @@ import itertools
 import json
 import re
 import shlex
+import subprocess
 import time
 
 import pytest
 
 from quorate.design import evacuation
-from quorate.drill.faults import netem
 from quorate.drill.faults.node import BUSY
 from quorate.drill.probes.block_storage import BLOCKS
 from quorate.drill.server.first import HOST
@@ -85,6 +85,7 @@ def test_a_server_survives_its_node(cloud: Site, fault: str) -> None:
     guest.assert_has_left()
 
 
+@pytest.mark.long
 def test_a_crashed_qemu_is_restarted_and_a_guest_that_shuts_down_is_not(cloud: Site) -> None:
     guest = Guest(cloud)
     cloud.on(guest.host, "pkill", "-KILL", "qemu-system")
@@ -170,9 +171,13 @@ def test_half_an_hour_of_stress_fences_no_compute_node(cloud: Site) -> None:
     guest, began, nodes = Guest(cloud), time.time(), {"cmp1": "10.20.0.101", "cmp2": "10.20.0.102"}
     start = ("systemd-run", "--quiet", "--collect", "--property=RuntimeMaxSec=1900", "--unit")
     writer = "while dd if=/dev/zero of=/var/tmp/zeros bs=1M count=32 conv=notrunc,fsync status=none; do :; done"
+    # On the lab's bridges, because a container can't load netem.
+    nft = guest.machines.namespace.argv("nft")
+    loss = "add table bridge loss; add chain bridge loss out { type filter hook forward priority 0; }; "
+    loss += f"add rule bridge loss out ip saddr {{ {', '.join(nodes.values())} }} numgen random mod 20 0 counter drop"
+    subprocess.run([*nft, loss], check=True)
     try:
-        for name, address in nodes.items():
-            cloud.on(name, "sh", "-ec", netem.SHAPE, "sh", address, "loss", "5%")
+        for name in nodes:
             cloud.on(name, *start, "stress", "sh", "-c", f"{writer} & {BUSY}")
         for name, pause in zip(itertools.cycle(nodes), itertools.cycle([0.2] * 20 + [5])):
             guest.machines.freeze(name)
@@ -182,9 +187,10 @@ def test_half_an_hour_of_stress_fences_no_compute_node(cloud: Site) -> None:
             assert not [each for each in guest.machines.bmc_log(name) if each["time"] > began]
             if time.time() > began + 1800:
                 break
+        assert re.search("packets [1-9]", subprocess.check_output([*nft, "list table bridge loss"], text=True))
     finally:
-        for name, address in nodes.items():
-            cloud.on(name, "sh", "-c", netem.UNSHAPE, "sh", address)
+        subprocess.run([*nft, "delete table bridge loss"], check=True)
+        for name in nodes:
             cloud.on(name, "systemctl", "stop", "stress")
     assert first(cloud)[HOST] == guest.host
 

@@ -44,6 +44,7 @@ def test_an_encrypted_volume_is_attached(reference: Site) -> None:
     assert_attaches(reference, create(reference))
 
 
+@pytest.mark.long
 def test_a_lost_key_is_not_replaced_and_comes_back_from_a_backup(reference: Site, tmp_path: Path) -> None:
     file = reference.state / "secrets" / KEY
     key, backups = file.read_bytes(), tmp_path / "backups"

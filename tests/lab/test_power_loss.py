@@ -25,6 +25,7 @@ def test_power_loss_of_the_active_node_loses_nothing(site: Site) -> None:
     assert database["after"] != database["before"]
 
 
+@pytest.mark.long
 def test_a_drill_refuses_to_start_unless_the_cluster_is_ready(site: Site) -> None:
     site.quorate("lab", "link", "cut", "ctl3", "storage")
     try:
