@@ -15,8 +15,9 @@ import pytest
 from quorate.credentials.secrets import Secrets
 from quorate.drill.probes.block_storage import BLOCKS
 from quorate.drill.server.first import HOST, ROW
+from quorate.lab import Lab
 
-from .conftest import EXAMPLES, QUORATE, Site, await_that, lab
+from .conftest import EXAMPLES, Site, await_that, lab
 from .test_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
@@ -109,30 +110,33 @@ def test_a_server_starts_again_with_its_node(cloud: Site) -> None:
 
 
 def test_a_server_on_volumes_is_evacuated_and_one_with_a_local_disk_waits(cloud: Site) -> None:
+    """The first server is paused, because each emulated one takes a whole processor."""
+
     def show(name: str) -> dict:
         return json.loads(openstack(cloud, "server", "show", "-f", "json", name))
 
     local, value = show("first"), ("-f", "value", "-c")
+    cloud.on(local[HOST], "virsh", "suspend", local["id"])  # for Nova it stays ACTIVE
+    port = openstack(cloud, "port", "create", "--network=first", "--security-group=first", *value, "id", "moves")
     disks = ("--boot-from-volume=1", "--block-device=source_type=blank,destination_type=volume,volume_size=1")
-    like = (f"--{each}=first" for each in ("image", "flavor", "network", "security-group"))
-    openstack(
-        cloud, "server", "create", *like, *disks, "--use-config-drive", f"--host={local[HOST]}", "--wait", "moves"
-    )
-    port = openstack(cloud, "port", "list", "--server=moves", *value, "ID")
+    like = ("--image=first", "--flavor=first", "--use-config-drive", f"--host={local[HOST]}")
+    openstack(cloud, "server", "create", *like, *disks, f"--port={port}", "moves")
     address = openstack(cloud, "floating", "ip", "create", f"--port={port}", *value, "floating_ip_address", "internet")
-    await_that(lambda: _written(cloud, address) > 3, "the server writes", 600)
+    await_that(lambda: _written(cloud, address) > 3, "the server writes", 1200)
     assert cloud.json("status", status=None)["protection"]["unprotected"] == {local["id"]: "local disk"}
-    before = {each: _written(cloud, each) for each in (address, local["addresses"]["first"][-1])}
+    last = _written(cloud, address)
     cloud.quorate("lab", "power", "off", local[HOST])
-    for each, last in before.items():
-        await_that(lambda each=each, last=last: _written(cloud, each) > last, "the server writes again", 900)
-        blocks = _get(cloud, f"{each}{BLOCKS}").split()
-        assert str(last) in blocks and len({*blocks}) == len(blocks)
+    await_that(lambda: _written(cloud, address) > last, "the server writes again", 1200)
+    blocks = _get(cloud, f"{address}{BLOCKS}").split()
+    assert str(last) in blocks and len({*blocks}) == len(blocks)
     moved = show("moves")
+    print(f"From {local[HOST]} to {moved[HOST]} after block {last}; {len(blocks)} blocks")
     assert show("first")[HOST] == local[HOST] != moved[HOST]
-    cloud.await_ready(but="A failed action")
     openstack(cloud, "server", "delete", "--wait", "moves")
+    openstack(cloud, "port", "delete", port)
     openstack(cloud, "volume", "delete", *(each["id"] for each in moved["volumes_attached"]))
+    await_that(lambda: _written(cloud, local["addresses"]["first"][-1]), "the first server writes again", 1200)
+    cloud.await_ready(but="A failed action")
 
 
 def _written(cloud: Site, address: str) -> int:
@@ -144,7 +148,7 @@ def _get(cloud: Site, place: str) -> str:
     """A server's answer; empty without one."""
     limits = ("--connect-timeout", "3", "--max-time", "30")
     curl = ("curl", "--silent", "--fail", "--noproxy", "*", *limits, f"http://{place}")
-    command = [QUORATE, "lab", "run", "--file", cloud.file, "--", *curl]
+    command = Lab(cloud.state / "lab").namespace.argv(*curl)
     return subprocess.run(command, capture_output=True, text=True, check=False).stdout
 
 
