@@ -21,6 +21,7 @@ nav:
       - compute-nodes.md
       - evacuation.md
       - external-networks.md
+      - load-balancers.md
       - ceph.md
       - encrypted-volumes.md
       - settings.md

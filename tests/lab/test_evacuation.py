@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from quorate.cluster.loading import load
 from quorate.design import evacuation
 from quorate.drill.faults.node import BUSY
 from quorate.drill.probes.block_storage import BLOCKS
@@ -36,7 +37,7 @@ class Guest:
         self.cloud, self.machines, server = cloud, Lab(cloud.state / "lab"), first(cloud)
         self.id, self.host, self.address = server["id"], server[HOST], server["addresses"]["first"][-1]
         await_that(lambda: _written(cloud, self.address), "the server writes")
-        (self.other,) = {"cmp1", "cmp2"} - {self.host}
+        self.other = min(load(cloud.file.read_bytes(), "").compute_nodes.keys() - {self.host})
         self.disk = self._disk()
         self.written, self.since = _written(cloud, self.address), time.monotonic()
 

@@ -90,8 +90,9 @@ def plan(
 async def _prospects(site: Site, hosts: Hosts) -> tuple[list[Prospect], Result]:
     """All steps that are due; and the plan of the compute nodes, with the notices of all hosts."""
     async with all_at_once(site.cluster, site.design, hosts):
-        own = await (await _converging(site, hosts, steps(site.design, site.secret))).plan()
-    result = await _compute_nodes(site, hosts).plan()
+        converging, compute_nodes = await _converging(site, hosts, steps(site.design, site.secret))
+        own = await converging.plan()
+    result = await compute_nodes.plan()
     result.notices[:0] = own.notices
     prospects = []
     for due, view in ((own.planned, own.view), ([each for each, _ in result.done], result.view)):
@@ -176,7 +177,7 @@ def converge(
             if max_outage is not None:
                 await _refuse_outages(site, hosts, max_outage)
             async with all_at_once(site.cluster, site.design, hosts):
-                converging = await _converging(site, hosts, all_steps)
+                converging, compute_nodes = await _converging(site, hosts, all_steps)
                 outcome = await converging.apply(shown, verbose=verbose)
             state = interpret(outcome.view, site.design)
             if outcome.done or faults(site.design, state):
@@ -185,7 +186,7 @@ def converge(
                 if outcome.notices:  # Pacemaker may have restarted these services in the meantime
                     outcome.notices = await converging.notices()
             outcome.maintenance = tuple(planned(site.design, state))
-            of_compute_nodes = await _compute_nodes(site, hosts).apply(shown, verbose=verbose)
+            of_compute_nodes = await compute_nodes.apply(shown, verbose=verbose)
             outcome.done += of_compute_nodes.done
             outcome.notices += of_compute_nodes.notices
             if any(each.clock for each in outcome.view.values()):
@@ -208,7 +209,7 @@ async def _until_ready(hosts: Hosts, site: Site, say: Say, *, after_changes: boo
         return await wait_until_ready(hosts, site.design, say, despite_maintenance=True)
 
 
-async def _converging(site: Site, hosts: Hosts, all_steps: Sequence[Step]) -> Converging:
+async def _converging(site: Site, hosts: Hosts, all_steps: Sequence[Step]) -> tuple[Converging, ComputeNodes]:
     cluster, design = site.cluster, site.design
     # Without Identity there is no API.
     if cluster.services.identity and (size := await sizes.measure(hosts, cluster.nodes)) > 1:
@@ -218,15 +219,12 @@ async def _converging(site: Site, hosts: Hosts, all_steps: Sequence[Step]) -> Co
     all_steps = (*map(clocks.InstallChrony, cluster.nodes), *all_steps)
     # The inspection also collects the state that `live` needs. So a run without changes needs no second one.
     all_steps = (*all_steps, *ceph_steps(cluster, all_steps, site.secret), *store_steps(cluster, all_steps))
-    return Converging(cluster, design, all_steps, hosts, also=requests(design))
-
-
-def _compute_nodes(site: Site, hosts: Hosts) -> ComputeNodes:
-    return ComputeNodes(site.cluster, site.design, site.secret, hosts)
+    controllers = Converging(cluster, design, all_steps, hosts, also=requests(design))
+    return controllers, ComputeNodes(cluster, design, site.secret, hosts)
 
 
 async def _clocks(site: Site, hosts: Hosts, result: Result) -> list[str]:
-    working = [name for name in site.cluster.compute_nodes if name not in result.failures]
+    working = [name for name in site.cluster.dedicated_nodes if name not in result.failures]
     return await clocks.look(hosts, site.cluster.nodes, working)
 
 

@@ -55,7 +55,7 @@ def demo(
         probe = block_storage.NAME if server.has_volume else compute.NAME
         # A comparison of the replicas would take many minutes, and doesn't concern the server's users.
         options = Options(probe=(probe,), thorough=False, patience=CLOUD_READY_TIMEOUT)
-    verdicts = drill.run_drills(site, FAULT, TARGET, options=options)
+    verdicts = drill.run_drills(site, FAULT, _target(site, server), options=options)
     console = Console(highlight=False, soft_wrap=True)
     if server:
         for line in (*_seen_by_users(server, verdicts[0]), *_dashboard(site)):
@@ -64,6 +64,13 @@ def demo(
     for command, effect in _next_steps("" if file == DEFAULT_FILE else f" --file {file}", server):
         console.print(f"  {sys.argv[0]} {command}    {effect}")
     raise typer.Exit(0 if all(verdict.kept for verdict in verdicts) else 1)
+
+
+def _target(site: Site, server: FirstServer | None) -> str:
+    """A controller whose loss the server survives."""
+    if not server or server.host not in site.cluster.nodes:
+        return TARGET
+    return next(name for name in site.cluster.nodes if name != server.host)
 
 
 def _next_steps(of_file: str, server: FirstServer | None) -> Iterator[tuple[str, str]]:

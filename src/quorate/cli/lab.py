@@ -117,7 +117,7 @@ def bring_up(
             site.secrets.replace(name, new_ceph_key())
     lab_bmcs.make_secrets(site, spec)
     site.make_secrets()
-    site.secrets.create(f"bmc-{name}" for name in site.cluster.compute_nodes)
+    site.secrets.create(f"bmc-{name}" for name in site.cluster.dedicated_nodes)
     clouds.write(site)
     site.lab.up(spec.model_copy(update={"bmc_seconds": bmc_delay, "firmware_seconds": boot_delay}), progress())
 

@@ -1,12 +1,12 @@
 """The lab for a cluster file: its machines, networks and packages, and its Ceph."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
 from quorate.cli import lab_bmcs
 from quorate.cluster.bmc import LAST_BMC
 from quorate.cluster.model import SSH_USER, Cluster, Host, Network, Services
-from quorate.design.model import Design, HostDesign
+from quorate.design.model import Design
 from quorate.errors import InputError
 from quorate.lab import (
     BmcSpec,
@@ -22,10 +22,13 @@ from quorate.lab import (
 )
 from quorate.services import SERVICES
 from quorate.services.blocks import ceph, external_stores
+from quorate.services.network import ovn
 from quorate.site import Site
 
 COMPUTE_MEMORY = "3G"
 """The memory of a compute node: QEMU emulates the servers, and each takes 200 MB and more."""
+BOTH_MEMORY = "7G"
+"""That of a controller with servers."""
 EXTERNAL = IPv4Network("198.19.0.0/16")
 """The addresses of provider networks. Sites don't route this range (RFC 2544)."""
 
@@ -51,7 +54,7 @@ def _needs_kernels(design: Design) -> str:
     """What needs modules or disks in each node; empty if nothing does."""
     if design.volumes:
         return f"DRBD needs a kernel for each node, and replicates {', '.join(each.name for each in design.volumes)}"
-    if {*external_stores.CLIENTS["nfs"]} & {*_packages(design.all_hosts)}:
+    if {*external_stores.CLIENTS["nfs"]} & {*_packages(design, design.all_hosts)}:
         return "NFS needs a kernel for each node"
     return ""
 
@@ -68,8 +71,8 @@ def spec_of(site: Site, *, bare: bool = False, nodes: Nodes = Nodes.KERNELS) -> 
             *_provider_networks(cluster),
         ),
         bmc_network=NetworkSpec(name="bmc", client=IPv4Interface((bmcs[-2], bmcs.prefixlen))),
-        **dict(_software(cluster, site.design.hosts, bare=bare)),
-        memory=_memory(cluster.services),
+        **dict(_software(site, cluster.nodes, bare=bare)),
+        memory=BOTH_MEMORY if cluster.nodes.keys() & cluster.compute_nodes else _memory(cluster.services),
         # The label's partition table and LVM's own take less than that; the file is sparse.
         data_bytes=sum(volume.size for volume in site.design.volumes) + (1 << 30),
         nodes=nodes,
@@ -80,19 +83,19 @@ def spec_of(site: Site, *, bare: bool = False, nodes: Nodes = Nodes.KERNELS) -> 
     )
 
 
-def _software(cluster: Cluster, hosts: Mapping[str, HostDesign], *, bare: bool) -> SoftwareSpec:
-    packages, first = _packages(hosts), () if cluster.ssh_user == SSH_USER else ("sudo",)
+def _software(site: Site, hosts: Iterable[str], *, bare: bool) -> SoftwareSpec:
+    packages, first = _packages(site.design, hosts), () if site.cluster.ssh_user == SSH_USER else ("sudo",)
     return SoftwareSpec(packages=first, offline=packages) if bare else SoftwareSpec(packages=(*first, *packages))
 
 
-def _packages(hosts: Mapping[str, HostDesign]) -> tuple[str, ...]:
-    return tuple(sorted({package for host in hosts.values() for package in host.packages}))
+def _packages(design: Design, hosts: Iterable[str]) -> tuple[str, ...]:
+    return tuple(sorted({package for host in hosts for package in design.all_hosts[host].packages}))
 
 
 def _controllers(site: Site) -> Iterator[MachineSpec]:
     for node in site.cluster.nodes.values():
         bmc, outlets = lab_bmcs.bmc(site, node), lab_bmcs.outlets(site, node)
-        has_switch = bool(site.cluster.provider_interfaces(node.name))
+        has_switch = node.name in ovn.chassis_of(site.cluster)
         yield MachineSpec(
             name=node.name, links=_links(site.cluster, node), bmc=bmc, outlets=outlets, has_switch=has_switch
         )
@@ -100,10 +103,10 @@ def _controllers(site: Site) -> Iterator[MachineSpec]:
 
 def _compute_nodes(site: Site, bmcs: IPv4Network, *, bare: bool) -> Iterator[MachineSpec]:
     """They have an image of their own. Their BMCs get free addresses, unless the cluster uses them."""
-    software = _software(site.cluster, site.design.compute_hosts, bare=bare)
+    software = _software(site, site.cluster.dedicated_nodes, bare=bare)
     taken = {each.address for node in site.cluster.nodes.values() for each in (node.bmc, *node.bmc.outlets.values())}
     free = (address for address in map(bmcs.__getitem__, range(LAST_BMC, 0, -1)) if address not in taken)
-    for node, address in zip(site.cluster.compute_nodes.values(), free, strict=False):
+    for node, address in zip(site.cluster.dedicated_nodes.values(), free, strict=False):
         bmc = BmcSpec(address=address, user="admin", password_file=site.secrets.path(f"bmc-{node.name}"))
         yield MachineSpec(
             name=node.name,

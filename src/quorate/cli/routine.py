@@ -9,11 +9,12 @@ import typer
 from quorate.cli import effects
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile
+from quorate.cluster.findings import suggestion
 from quorate.design.model import ServiceDesign
 from quorate.errors import InputError, Refused
 from quorate.hosts import Hosts
 from quorate.live.effects import by_service
-from quorate.operations import routine
+from quorate.operations import draining, routine
 from quorate.operations.routine import Work
 from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import only_one
@@ -29,24 +30,23 @@ def register(app: typer.Typer) -> None:
 
 
 def maintain(
-    node: Annotated[str, typer.Argument(help="A controller.", show_default=False)],
+    node: Annotated[str, typer.Argument(help="A controller or compute node.", show_default=False)],
     end: Annotated[bool, typer.Option("--end", help="Let the node run services again.")] = False,
     yes: Yes = False,
     file: ClusterFile = DEFAULT_FILE,
 ) -> None:
-    """Move all services off a controller, for planned work. Refuses if the cluster can't spare it."""
+    """Move all services, servers and routers off a node, for planned work. Refuses if the cloud can't spare it."""
     site = Site.open(file)
-    if node not in site.cluster.nodes:
-        todo = f"Choose {' or '.join(site.cluster.nodes)}."
-        if node in site.cluster.compute_nodes:
-            todo = "Disable a compute node in Nova, and migrate its servers: docs/compute-nodes.md."
-        raise InputError(f"`{node}` isn't a controller", where=str(file), todo=todo)
+    if node not in site.cluster.all_hosts:
+        what = f"`{node}` is neither a controller nor a compute node"
+        raise InputError(what, where=str(file), todo=suggestion(node, site.cluster.all_hosts))
     if end:
-        _run(site, lambda hosts: routine.end_maintenance(hosts, site.design, node), yes=True)
+        _run(site, lambda hosts: draining.end_maintenance(site, hosts, node), yes=True)
         print(f"{node} runs services again.")
     else:
-        _run(site, lambda hosts: routine.maintain(hosts, site.design, node), yes=yes)
-        print(f"{node} is in standby, also after a reboot. After the work: quorate maintain {node} --end")
+        _run(site, lambda hosts: draining.maintain(site, hosts, node), yes=yes)
+        state = "in standby" if node in site.cluster.nodes else "disabled in Nova"
+        print(f"{node} is {state}, also after a reboot. After the work: quorate maintain {node} --end")
 
 
 def move(

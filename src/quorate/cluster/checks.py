@@ -82,7 +82,7 @@ def _names(file: File) -> Iterator[Problem]:
     cluster = file.cluster
     named: list[tuple[Path, str, str, bool]] = [(("cluster",), cluster.name, "a cluster", False)]
     named += [(("nodes", name), name, "a node", True) for name in cluster.nodes]
-    named += [(("compute-nodes", name), name, "a compute node", True) for name in cluster.compute_nodes]
+    named += [(("compute-nodes", name), name, "a compute node", True) for name in cluster.dedicated_nodes]
     named += [(("networks", name), name, "a network", True) for name in cluster.networks]
     for path, name, what, at_key in named:
         is_host = path[0] in ("nodes", "compute-nodes")
@@ -106,10 +106,6 @@ def _names(file: File) -> Iterator[Problem]:
             what = f"{quoted(name)} has a domain, and {quoted(short[0])} has none"
             means, todo = "Brokers with both kinds of names can't connect.", "Name all controllers in the same way."
             yield Problem("bad-name", path, what, means, todo, at_key=True)
-        elif path[0] == "compute-nodes" and name in cluster.nodes:
-            what = f"{quoted(name)} is also listed under `nodes`"
-            means = "A controller can't run servers: they would take its processors and memory."
-            yield Problem("duplicate-node", path, what, means, "List each host once.", at_key=True)
 
 
 def _enough_nodes(file: File) -> Iterator[Problem]:

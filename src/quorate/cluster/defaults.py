@@ -4,6 +4,7 @@ The default data device is a partition with the label `quorate-data`. By setting
 to use the partition. Even then, Quorate overwrites it only if it is blank.
 """
 
+import itertools
 from collections.abc import Container, Iterable
 from datetime import date, timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
@@ -14,7 +15,7 @@ from quorate.cluster.ceph import work_out_ceph
 from quorate.cluster.evacuation import SERVERS, objective, work_out_evacuation
 from quorate.cluster.facility import Need, Waiver
 from quorate.cluster.facility_defaults import work_out_facility
-from quorate.cluster.findings import Path
+from quorate.cluster.findings import Path, Problem
 from quorate.cluster.model import (
     CEPH,
     LARGEST_SIZE,
@@ -126,12 +127,14 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
     virtual = {("networks", each.name): each.vip for each in networks.values()}
     virtual |= {("services", name): getattr(each, "vip", None) for name, each in services.declared().items()}
     taken = {vip.ip for path, vip in virtual.items() if vip and isinstance(worked.origins.get((*path, "vip")), str)}
+    controllers = {}
+    for index, (host, node) in enumerate(nodes.items()):
+        linked = networks if host in hypervisors else _of_controller(host, node, networks, services)
+        controllers[host] = _node(worked, index, host, node, linked, taken)
+    numbers = itertools.count(FIRST_COMPUTE_NODE)
     cluster = Cluster(
         name=name,
-        nodes={
-            name: _node(worked, index, name, node, _of_controller(name, node, networks, services), taken)
-            for index, (name, node) in enumerate(nodes.items())
-        },
+        nodes=controllers,
         networks=networks,
         **worked.given((), written, "region", "ssh_user", "metrics_port"),
         token=worked.choose(("token",), written.token, TOKEN, "longer than a busy node stalls"),
@@ -142,8 +145,10 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         ceph=work_out_ceph(worked, written.ceph),
         waivers=_waivers(worked, written.waivers),
         compute_nodes={
-            name: _compute_node(worked, FIRST_COMPUTE_NODE + index, name, node, networks, lab_bmcs=lab_bmcs)
-            for index, (name, node) in enumerate(written.compute_nodes.items())
+            name: _with_servers(worked, controllers[name], node)
+            if name in controllers
+            else _compute_node(worked, next(numbers), name, node, networks, lab_bmcs=lab_bmcs)
+            for name, node in written.compute_nodes.items()
         },
     )
     return cluster, worked
@@ -260,9 +265,24 @@ def _compute_node(
         for network in networks.values()
         if network.name in written.links or _has_compute_nodes(network, networks.values())
     }
+    own = _of_hypervisor(worked, path, written) | _in_facility(worked, path, written)
+    return ComputeNode(name=name, links=links, bmc=bmc, **own)
+
+
+def _with_servers(worked: Worked, node: Node, written: WrittenComputeNode) -> ComputeNode:
+    """A controller as a compute node."""
+    path = ("compute-nodes", node.name)
+    for key in sorted(written.model_fields_set & WrittenHost.model_fields.keys()):
+        what = f"{node.name} is a controller, so `{key}` belongs under `nodes`"
+        todo = "Move this key there. If this is another host, give it another name."
+        worked.problems.append(Problem("duplicate-node", (*path, key), what, todo=todo, at_key=True))
+    hardware = {key: getattr(node, key) for key in WrittenHost.model_fields}
+    return ComputeNode(name=node.name, **hardware, **_of_hypervisor(worked, path, written))
+
+
+def _of_hypervisor(worked: Worked, path: Path, written: WrittenComputeNode) -> dict[str, Any]:
     own = worked.given(path, written, "availability_zone", "cpu_model", "reserved_memory")
-    own["settings"] = _settings(worked, (*path, "settings"), written.settings)
-    return ComputeNode(name=name, links=links, bmc=bmc, **own, **_in_facility(worked, path, written))
+    return own | {"settings": _settings(worked, (*path, "settings"), written.settings)}
 
 
 def _link(worked: Worked, host: Path, network: Network, written: WrittenLink | None, number: int) -> Link:

@@ -164,7 +164,7 @@ class Node(Host):
 
 
 class ComputeNode(Host):
-    """A host for Nova's servers. It isn't a member of the cluster."""
+    """A host for Nova's servers. One with the name of a controller is that host, and has its hardware."""
 
     bmc: Bmc | None = None
     availability_zone: str | None = None
@@ -346,6 +346,7 @@ class Services(Model):
     block_storage: BlockStorage | None = Field(default=None, alias="block-storage")
     orchestration: Api | None = None
     key_manager: Api | None = Field(default=None, alias="key-manager")
+    load_balancer: Api | None = Field(default=None, alias="load-balancer")
     dashboard: Api | None = None
 
     def declared(self) -> "dict[str, Database | Messaging | Api]":
@@ -422,7 +423,12 @@ class Cluster(Model):
     @property
     def all_hosts(self) -> dict[str, Node | ComputeNode]:
         """The controllers and the compute nodes."""
-        return {**self.nodes, **self.compute_nodes}
+        return {**self.nodes, **self.dedicated_nodes}
+
+    @property
+    def dedicated_nodes(self) -> dict[str, ComputeNode]:
+        """The compute nodes that aren't controllers."""
+        return {name: node for name, node in self.compute_nodes.items() if name not in self.nodes}
 
     def host(self, name: str) -> Node | ComputeNode:
         """A controller or a compute node."""

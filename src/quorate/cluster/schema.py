@@ -253,6 +253,12 @@ class WrittenKeyManager(WrittenApi):
     ENGINE, NEEDS = "barbican", ("database", "identity")
 
 
+class WrittenLoadBalancer(WrittenApi):
+    """Load balancers."""
+
+    ENGINE, NEEDS = "octavia", ("database", "identity", "network")
+
+
 class WrittenDashboard(WrittenApi):
     """The dashboard."""
 
@@ -278,6 +284,7 @@ class WrittenServices(Written):
     block_storage: Declared[WrittenBlockStorage] = Field(default=None, alias="block-storage")
     orchestration: Declared[WrittenOrchestration] = None
     key_manager: Declared[WrittenKeyManager] = Field(default=None, alias="key-manager")
+    load_balancer: Declared[WrittenLoadBalancer] = Field(default=None, alias="load-balancer")
     dashboard: Declared[WrittenDashboard] = None
 
     def apis(self) -> dict[str, WrittenApi]:

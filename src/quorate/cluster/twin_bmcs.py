@@ -42,6 +42,8 @@ def adapt(document: Any, cluster: Cluster) -> Iterator[str]:
                 yield f"outlet {outlet} of {name} is one of the lab"
     compute_nodes = document.get("compute-nodes") if cluster.evacuation else None
     for name, body in list(compute_nodes.items()) if isinstance(compute_nodes, dict) else ():
+        if name in cluster.nodes:
+            continue
         written = (body or {}).get("bmc") or {}
         own = {key: written[key] for key in ("via", "power", "timeout", "wait") if key in written}
         outlets = {

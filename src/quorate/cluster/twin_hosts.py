@@ -18,10 +18,10 @@ MOST_RESERVED = 1 << 30
 
 def select(document: Any, loaded: Loaded, room: int) -> list[str]:
     """Replaces ranges and groups by single hosts, and removes compute nodes. Returns the differences, in sentences."""
-    expanded, nodes = loaded.places.mapping, loaded.cluster.compute_nodes
+    expanded, nodes = loaded.places.mapping, loaded.cluster.dedicated_nodes
     seen: Counter[object] = Counter()
     ranks = {}
-    for name in nodes:  # the first of each group comes first
+    for name in loaded.cluster.compute_nodes:  # the first of each group comes first
         group = expanded("compute-nodes", name).pop("group", None)
         seen[group] += 1
         ranks[name] = seen[group]

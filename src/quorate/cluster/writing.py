@@ -39,7 +39,10 @@ WIDEST = 60
 
 def spell(cluster: Cluster) -> dict[str, Any]:
     """The cluster as plain data with the keys of a cluster file. `loading.load` reads the same cluster from it."""
-    compute_nodes = {name: _node(node) for name, node in cluster.compute_nodes.items()}
+    compute_nodes = {
+        name: _of_hypervisor(node) if name in cluster.nodes else _node(node)
+        for name, node in cluster.compute_nodes.items()
+    }
     return {
         "cluster": cluster.name,
         **cluster.model_dump(include={"region", "ssh_user", "metrics_port"}, exclude_defaults=True),

@@ -139,6 +139,9 @@ class ComputeNodes:
     def __init__(self, cluster: Cluster, design: Design, secret: Callable[[str], bytes], hosts: Hosts) -> None:
         self._cluster, self._design, self._hosts = cluster, design, hosts
         self._steps = {name: steps(host, secret) for name, host in design.compute_hosts.items()}
+        for name in self._steps.keys() & design.hosts.keys():  # the steps of a controller include these
+            shared = (InstallPython, clocks.InstallChrony, programs.InstallPrograms)
+            self._steps[name] = tuple(each for each in self._steps[name] if not isinstance(each, shared))
         self._steps = {
             name: (*own, *ceph_steps(cluster, own, secret), *store_steps(cluster, own))
             for name, own in self._steps.items()

@@ -13,6 +13,7 @@ from quorate.live.scheduler import predict_change
 from quorate.operations import moving, switching, to_galera
 from quorate.proof.budget import START, STOP
 from quorate.services.blocks import watchdog
+from quorate.services.compute.hypervisor import COMPUTE
 from quorate.services.database import galera_eviction, mariadb
 from quorate.services.parts import Secret
 from quorate.steps.data.databases import CreateSchemas, sql_state
@@ -76,7 +77,7 @@ def _known(step: Step, design: Design, view: View) -> Iterator[Effect]:
             yield Effect(mariadb.NAME, Kind.STOP, UNKNOWN, "it moves into a Galera cluster")
         case StartUnits():
             for unit in (each for each in step.outdated(view) if not each.endswith(WITHOUT_CLIENTS)):
-                if step.host in design.compute_hosts:
+                if COMPUTE in step.files:
                     yield Effect(unit, Kind.ROLLING_RESTART, STOP + START, "on each compute node")
                 else:
                     yield Effect(unit, Kind.STOP, STOP + START, "it restarts on all controllers at once")

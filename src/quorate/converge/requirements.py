@@ -38,7 +38,7 @@ async def all_at_once(cluster: Cluster, design: Design, hosts: Hosts) -> AsyncIt
         solutions = {(each.host, each.todo) for each in known}  # a description may have a number that changes
         if not (further := [each for each in found if (each.host, each.todo) not in solutions]):
             raise
-        if any(each.host.partition(" ")[0] in cluster.compute_nodes for each in further):
+        if any(each.host.partition(" ")[0] not in cluster.nodes for each in further):
             means += " A problem of a compute node holds up only that node."
         whole = Obstructed([*known, *further])
         whole.means = means.strip()
@@ -58,8 +58,10 @@ async def unmet(cluster: Cluster, design: Design, hosts: Hosts, names: Collectio
             return [_failure(error)]
         found = obstacles.of_host(cluster, design, state)
         if name in cluster.compute_nodes:
-            return [*found, *hypervisors.obstacles(cluster.name, state, asked, time.time())]
-        return [*found, *volumes.host_obstacles(cluster.name, design.volumes, state)]
+            found += hypervisors.obstacles(cluster.name, state, asked, time.time())
+        if name in cluster.nodes:
+            found += volumes.host_obstacles(cluster.name, design.volumes, state)
+        return found
 
     return [each for found in await in_turns(hosts, names, one) for each in found]
 

@@ -25,6 +25,7 @@ from quorate.design.pacemaker import PROPERTIES, RESOURCE_DEFAULTS, foundation
 from quorate.design.paths import paths
 from quorate.design.precedence import precedence
 from quorate.services import parts
+from quorate.services.compute import hypervisor
 from quorate.services.identity import ADMIN_SECRET
 from quorate.services.parts import Part, Secret, join
 
@@ -39,6 +40,7 @@ def work_out(cluster: Cluster) -> Design:
     whole = join([whole, watchers(cluster, whole)])
     whole = join([whole, exporters(cluster, whole, fence_devices)])
     whole = join([whole, orders, firewall(cluster, whole.listeners)])
+    on_controllers = hypervisor.on_controllers(cluster)
     return Design(
         cluster=cluster.name,
         hosts={name: _host(name, whole, cluster) for name in cluster.nodes},
@@ -54,9 +56,12 @@ def work_out(cluster: Cluster) -> Design:
         accounts=whole.accounts,
         fence_devices=fence_devices,
         compute_fence_devices=tuple(each for own in compute_devices(cluster).values() for each in own),
-        problems=whole.problems,
+        problems=(*whole.problems, *on_controllers.problems),
         region=cluster.region,
-        compute_hosts={name: _host(name, whole, cluster) for name in cluster.compute_nodes},
+        compute_hosts={
+            name: _host(name, on_controllers if name in cluster.nodes else whole, cluster)
+            for name in cluster.compute_nodes
+        },
     )
 
 

@@ -36,8 +36,8 @@ WantedBy=multi-user.target
 
 
 def compute_devices(cluster: Cluster) -> dict[str, list[FenceDesign]]:
-    """The fence devices by compute node. Without `evacuate`, none is used."""
-    nodes = cluster.compute_nodes if cluster.evacuation else {}
+    """The fence devices by dedicated compute node. Without `evacuate`, none is used."""
+    nodes = cluster.dedicated_nodes if cluster.evacuation else {}
     return {name: [*fencing.devices_of(name, node.bmc)] for name, node in nodes.items() if node.bmc}
 
 
@@ -57,7 +57,7 @@ def recovery(cluster: Cluster) -> Part:
         "at_most": cluster.evacuation.at_most,
         "shared_disks": "servers" in cluster.ceph_uses,
         "addresses": {name: [str(link.address.ip) for link in node.links.values()] for name, node in nodes.items()},
-        "devices": {name: [*map(_device, own)] for name, own in devices.items()},
+        "devices": {name: [*map(_device, devices.get(name, ()))] for name in nodes},
     }
     if cluster.services.key_manager and cluster.services.block_storage:  # otherwise no volume is encrypted
         settings["block-storage"] = f"https://{cluster.front.ip}:{block_storage.PORT}"

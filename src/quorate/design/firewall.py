@@ -144,7 +144,7 @@ def _allowed(listener: Listener, cluster: Cluster) -> Iterator[str]:
     """The sources that may connect, as addresses or networks."""
     if listener.reach is Reach.CLOUD and cluster.compute_nodes:
         # All their addresses: one without a link to the listener's network connects through a router.
-        hosts = (*cluster.nodes.values(), *cluster.compute_nodes.values())
+        hosts = cluster.all_hosts.values()
         yield from (str(link.address.ip) for host in hosts for link in host.links.values())
         return
     for network in _networks(listener.address, cluster):

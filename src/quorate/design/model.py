@@ -1,7 +1,8 @@
 """The design: what each host and the whole cluster need. Pure data."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import cached_property
 
 from quorate.cluster.findings import Problem
 from quorate.cluster.model import REGION
@@ -33,6 +34,15 @@ class HostDesign:
     units: tuple[Unit, ...]
     listeners: tuple[Listener, ...] = ()
     ssh_address: str = ""
+
+    def __or__(self, other: "HostDesign") -> "HostDesign":
+        """Both roles of one host."""
+        return replace(
+            self,
+            packages=tuple(dict.fromkeys(self.packages + other.packages)),
+            files=tuple(dict.fromkeys(self.files + other.files)),
+            units=tuple(dict.fromkeys(self.units + other.units)),
+        )
 
     def files_of(self, unit: str) -> tuple[str, ...]:
         """The paths of the files that a unit reads."""
@@ -73,16 +83,19 @@ class Design:
     problems: tuple[Problem, ...] = ()
     """Of the site's own settings and files. Those with an error aren't in the design."""
     compute_hosts: Mapping[str, HostDesign] = field(default_factory=dict)
-    """The compute nodes."""
+    """The compute nodes. For a controller, this is only what it needs in addition."""
     region: str = REGION
     fence_devices: tuple[FenceDesign, ...] = ()
     compute_fence_devices: tuple[FenceDesign, ...] = ()
     """With `evacuate`. They aren't in the CIB."""
 
-    @property
+    @cached_property
     def all_hosts(self) -> dict[str, HostDesign]:
         """The members of the cluster, and the compute nodes."""
-        return {**self.hosts, **self.compute_hosts}
+        both = {
+            name: host | self.compute_hosts[name] for name, host in self.hosts.items() if name in self.compute_hosts
+        }
+        return {**self.hosts, **self.compute_hosts, **both}
 
     @property
     def single_services(self) -> dict[str, ServiceDesign]:

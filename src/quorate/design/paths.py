@@ -32,7 +32,7 @@ def _peers(network: Network, cluster: Cluster) -> dict[str, dict[str, str]]:
         if network.name in each.links
     }
     controllers = [name for name in cluster.nodes if name in linked]
-    ring = [name for name in cluster.compute_nodes if name in linked]
+    ring = [name for name in cluster.dedicated_nodes if name in linked]
     peers = dict.fromkeys(controllers, (*linked,))
     peers |= {name: (*controllers, ring[index - 1], ring[(index + 1) % len(ring)]) for index, name in enumerate(ring)}
     return {host: {name: linked[name] for name in names if name != host} for host, names in peers.items()}

@@ -7,7 +7,8 @@ import asyncio
 from collections.abc import Awaitable, Callable, Collection
 from typing import TypeVar
 
-from quorate.hosts.ssh import Hosts
+from quorate.errors import HostError
+from quorate.hosts.ssh import Host, Hosts
 
 T = TypeVar("T")
 
@@ -24,3 +25,14 @@ async def in_turns(hosts: Hosts, names: Collection[str], work: Callable[[str], A
                 return await work(name)
 
     return await asyncio.gather(*map(in_turn if len(names) > AT_ONCE else work, names))
+
+
+async def first_reachable(hosts: Hosts, names: Collection[str]) -> Host:
+    """The first of these hosts that accepts the login. Raises the HostError of the last one."""
+    failure = HostError("there is no host to ask")
+    for name in names:
+        try:
+            return await hosts.host(name)
+        except HostError as error:
+            failure = error
+    raise failure

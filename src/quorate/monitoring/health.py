@@ -48,7 +48,7 @@ async def look(site: Site, hosts: Hosts, state: State) -> Health:
     in_nova, of_stores, of_restore = await asyncio.gather(
         compute_nodes.look(hosts, site.design), volume_stores.failures(hosts, site.cluster), cloud.unsolved(site, hosts)
     )
-    up = [name for name, word in in_nova.items() if word == compute_nodes.UP]
+    up = [name for name, word in in_nova.items() if word == compute_nodes.UP and name not in site.design.hosts]
     missing = [
         *unmet(site.design, state),
         *of_stores,

@@ -15,6 +15,7 @@ from quorate.hosts import Hosts
 from quorate.live.ovn import ALONE, JOINING, MEMBER, of_server, server_hosts, server_status
 from quorate.operations import tasks
 from quorate.progress import Say
+from quorate.services import load_balancer
 from quorate.services.network import ovn
 from quorate.services.network.after_restore import synchronise_ovn
 
@@ -98,6 +99,8 @@ async def keep(hosts: Hosts, design: Design, found: Copies, node: str, say: Say)
         ) from None
     say("making OVN equal to Neutron's database")
     await tasks.run(synchronise_ovn(), hosts, design, "network", say)
+    if load_balancer.NAME in design.services:
+        await tasks.run(load_balancer.SYNCHRONISE, hosts, design, load_balancer.NAME, say)
     for name in found.hosts:
         await (await hosts.host(name)).run("rm", "--force", ovn.UNSYNCHRONISED)
 

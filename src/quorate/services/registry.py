@@ -26,7 +26,8 @@ def parts(cluster: Cluster) -> Iterator[Part]:
     yield from served
     whole = join(served)
     yield links.blueprint(cluster, whole.constraints)
-    yield watchdog.blueprint(whole.units)
+    later = Part(units=dict.fromkeys(cluster.compute_nodes, hypervisor.UNITS))  # `hypervisor.on_controllers`
+    yield watchdog.blueprint(join([whole, later]).units)
 
 
 def _services(cluster: Cluster) -> Iterator[Part]:

@@ -120,7 +120,7 @@ def test_a_valid_file_has_no_findings() -> None:
         # Compute nodes
         ((5, "missing-service"), MINIMAL + "compute-nodes: [cmp1]"),
         ((2, "duplicate-node"), CLOUD.replace("[cmp1]", "[cmp1, cmp1]")),
-        ((2, "duplicate-node"), CLOUD.replace("[cmp1]", "[ctl1]")),
+        ((2, "duplicate-node"), CLOUD.replace("[cmp1]", "{ctl1: {mtbf: 100d}}")),
         ((2, "bad-name"), CLOUD.replace("[cmp1]", "[Cmp1]")),
         ((2, "wrong-type"), CLOUD.replace("[cmp1]", "cmp1")),
         ((2, "same-address"), CLOUD.replace("[cmp1]", "{a: {links: {management: {address: 10.20.0.12}}}}")),

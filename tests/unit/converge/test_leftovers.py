@@ -84,8 +84,9 @@ def test_only_quorate_s_files_count(view: dict[str, HostState]) -> None:
 def test_a_removed_service_leaves_no_password_and_no_account(view: dict[str, HostState]) -> None:
     found = due("{database: , messaging: , identity: }", view)
     assert found["cluster"] == (
-        "in the database: barbican, cinder, glance, heat, horizon, neutron, nova, nova_api, nova_cell0, placement; "
-        "in Identity: barbican, cinder, glance, heat, neutron, nova, placement, the domain heat"
+        "in the database: barbican, cinder, glance, heat, horizon, neutron, nova, nova_api, nova_cell0, octavia, "
+        "placement; "
+        "in Identity: barbican, cinder, glance, heat, neutron, nova, octavia, placement, the domain heat"
     )
     for host in ("ctl1", "ctl2"):
         assert {"/etc/glance/glance-api.conf", "/etc/drbd.d/image.res", "/etc/nova/nova.conf"} <= set(

@@ -382,7 +382,7 @@ def test_all_services_make_one_design(whole: Cluster) -> None:
 
 def test_only_services_that_change_other_projects_are_administrators(whole: Cluster) -> None:
     accounts = {account.name: account.roles for account in work_out(whole).accounts if not account.domain}
-    assert {name for name, roles in accounts.items() if "admin" in roles} == {"nova", "neutron", "cinder"}
+    assert {name for name, roles in accounts.items() if "admin" in roles} == {"nova", "neutron", "cinder", "octavia"}
     assert all("service" in roles for roles in accounts.values()), "to validate tokens"
 
 

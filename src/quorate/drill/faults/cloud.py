@@ -42,6 +42,17 @@ async def _cut_iscsi(tools: Tools, target: Target) -> None:
     await tools.network.cut(iscsi(target))
 
 
+async def _break(tools: Tools, target: Target) -> None:
+    assert tools.facility
+    await tools.facility.fail(target.nodes)
+
+
+async def _repair(tools: Tools, target: Target) -> None:
+    assert tools.facility
+    await tools.facility.heal(target.nodes)
+    await POWER_LOSS.heal(tools, target)
+
+
 GATEWAY_LOSS = Fault(
     name="gateway-loss",
     needs=("power", "commands"),
@@ -74,3 +85,12 @@ OF_COMPUTE_NODE = {
 }
 """Faults of whole nodes, for a compute node. In a partition it loses only the controllers, so its servers keep
 writing."""
+OF_CONTROLLER = replace(
+    POWER_LOSS,
+    needs=("power", "facility"),
+    description="power cut of {target} until its server has moved, BMCs still work",
+    inject=_break,
+    heal=_repair,
+    evacuates=True,
+)
+"""For the controller with the first server. After fencing, a node of the lab would be back before any evacuation."""

@@ -6,6 +6,7 @@ from dataclasses import replace
 from quorate.converge import compute_nodes
 from quorate.drill.faults import Fault, cloud, processes
 from quorate.drill.faults.targets import GATEWAY, SERVER, Aim, Target
+from quorate.drill.prediction.expectation import lost_nodes, majority_remains
 from quorate.drill.prediction.forecast import Forecast
 from quorate.drill.spec import Drill
 from quorate.errors import InputError, Refused
@@ -17,7 +18,7 @@ def spare_gateways(drill: Drill) -> list[str]:
     """The compute nodes that are gateways, except that of the first server."""
     network, busy = drill.cluster.services.network, drill.server and drill.server.host
     gateways = network.gateways if network else ()
-    return [name for name in gateways if name in drill.cluster.compute_nodes and name != busy]
+    return [name for name in gateways if name in drill.cluster.dedicated_nodes and name != busy]
 
 
 def is_possible(fault: Fault, drill: Drill) -> bool:
@@ -31,12 +32,27 @@ def is_possible(fault: Fault, drill: Drill) -> bool:
 
 def can_evacuate(fault: Fault, drill: Drill) -> bool:
     """Whether the fault is possible on the first server's node."""
-    return fault.name in cloud.OF_COMPUTE_NODE and bool(drill.cluster.evacuation and drill.server)
+    return fault.name in _evacuating(drill) and bool(drill.cluster.evacuation and drill.server)
+
+
+def _evacuating(drill: Drill) -> dict[str, Fault]:
+    is_controller = drill.server and drill.server.host in drill.cluster.nodes
+    return {cloud.OF_CONTROLLER.name: cloud.OF_CONTROLLER} if is_controller else cloud.OF_COMPUTE_NODE
+
+
+def with_evacuation(drill: Drill, nodes: tuple[str, ...]) -> Drill:
+    """The drill with the variant of its fault for these nodes, if the first server must leave them."""
+    is_hit = drill.server and (nodes == (drill.server.host,) or drill.cluster.dedicated_nodes.keys() & nodes)
+    return (
+        replace(drill, fault=_evacuating(drill)[drill.fault.name])
+        if is_hit and can_evacuate(drill.fault, drill)
+        else drill
+    )
 
 
 def is_evacuated(drill: Drill, aim: Aim) -> bool:
     """Whether the target is a whole compute node, whose servers must move."""
-    is_node = aim.role == SERVER or any(name in drill.cluster.compute_nodes for name in aim.nodes)
+    is_node = aim.role == SERVER or any(name in drill.cluster.dedicated_nodes for name in aim.nodes)
     return is_node and can_evacuate(drill.fault, drill)
 
 
@@ -60,10 +76,10 @@ def aimed(drill: Drill, aim: Aim) -> Aim:
         assert drill.server
         return replace(aim, nodes=aim.nodes or (drill.server.host,), role=None)
     if aim.role == SERVER:
-        what = f"this target needs `evacuate`, a first server, and one of: {', '.join(cloud.OF_COMPUTE_NODE)}"
+        what = f"this target needs `evacuate`, a first server, and one of: {', '.join(_evacuating(drill))}"
         raise InputError(what, where=where, todo="`make cloud` builds such a lab.")
     for name in aim.nodes:
-        if name in drill.cluster.compute_nodes and fault not in (*processes.FAULTS, *cloud.FAULTS):
+        if name in drill.cluster.dedicated_nodes and fault not in (*processes.FAULTS, *cloud.FAULTS):
             raise InputError(
                 f"{name} is a compute node, on which {fault.name} isn't possible",
                 where=where,
@@ -75,8 +91,10 @@ def aimed(drill: Drill, aim: Aim) -> Aim:
 def lost(drill: Drill, target: Target, forecast: Forecast | None) -> list[str]:
     """The compute nodes that lose their power or a link."""
     names = target.nodes if drill.fault is cloud.GATEWAY_LOSS else ()
+    if majority_remains(drill, controllers := lost_nodes(drill, target, forecast)):
+        names = (*names, *controllers)
     if forecast:
-        names = (*forecast.damage.powerless, *(name for name, _ in forecast.damage.cut))
+        names = (*names, *forecast.damage.powerless, *(name for name, _ in forecast.damage.cut))
     return [name for name in drill.cluster.compute_nodes if name in names]
 
 

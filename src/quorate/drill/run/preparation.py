@@ -12,7 +12,7 @@ from pathlib import Path
 from quorate import live
 from quorate.cluster.evacuation import SERVERS
 from quorate.drill.clients.probe import Probe, ProbeContext
-from quorate.drill.faults import cloud, targets
+from quorate.drill.faults import targets
 from quorate.drill.faults.targets import Aim, Target
 from quorate.drill.faults.wiring import wiring
 from quorate.drill.judgement import addresses
@@ -80,14 +80,14 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
     started = time.time()
     drill = await evacuation.located(drill, progress)
     aim, names = parse_target(drill), drill.probed()
-    if compute_nodes.is_evacuated(drill, aim):
-        drill = dataclasses.replace(drill, fault=cloud.OF_COMPUTE_NODE[drill.fault.name])
     drill.fault.check_aim(aim)
     if why := overlap.obstacle(drill.fault, drill.design):
         raise Refused(f"{drill.fault.name} is not possible: {why}")
     parts = parts_of(drill.on, machine_graph(drill.design, drill.cluster)) if drill.fault.targets_parts else ()
     with progress.phase("Checking that the cluster is ready") as say:
         state = await _require_ready(drill, say)
+    if not parts:
+        drill = compute_nodes.with_evacuation(drill, targets.resolve(aim, drill.design, state).nodes)
     target, forecast = _resolve(drill, aim, parts, state)
     drill.fault.check(target, drill.tools)
     compute_nodes.require_first_server(drill, compute_nodes.lost(drill, target, forecast))

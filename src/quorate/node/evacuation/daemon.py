@@ -91,7 +91,9 @@ class Daemon:
                 self._changed.wait(max(SURVEY_PAUSE, SURVEY_FACTOR * (time.monotonic() - began)))
 
     def _switch(self, name: str, action: str) -> Future[str]:
-        return self._pool.submit(power.switch, self._settings["devices"][name], action)
+        if devices := self._settings["devices"][name]:
+            return self._pool.submit(power.switch, devices, action)
+        return self._pool.submit(power.switch_controller, name, action)
 
     def _test(self, name: str) -> str:
         return next(filter(None, (power.call(each, "status") for each in self._settings["devices"][name])), "")

@@ -1,5 +1,5 @@
-"""The requests to Nova and its neighbours, with Nova's account. Each raises `Failed`; only an expired token repeats
-one.
+"""The requests to Nova and its neighbours, with Nova's account. Each raises `Failed`. Without `patience`, only an
+expired token repeats one.
 """
 
 import time
@@ -36,8 +36,8 @@ def is_left_alone(service: Record) -> bool:
 class Nova:
     """One thread's client."""
 
-    def __init__(self, settings: Record, password: str) -> None:
-        self._cloud, self._password = Cloud({**settings, "patience": 0}), password
+    def __init__(self, settings: Record, password: str, patience: float = 0) -> None:
+        self._cloud, self._password = Cloud({**settings, "patience": patience}), password
         self._volumes: dict[str, tuple[float, bool]] = {}
         """When Cinder was asked about each, and whether it is encrypted."""
 
@@ -90,11 +90,15 @@ class Nova:
         change = {"status": "disabled", "disabled_reason": stage, "forced_down": True}
         self._ask("PUT", f"os-services/{service['id']}", change)
 
+    def disable(self, service: Record, reason: str) -> None:
+        """The node gets no more servers."""
+        self._ask("PUT", f"os-services/{service['id']}", {"status": "disabled", "disabled_reason": reason})
+
     def enable(self, service: Record) -> None:
         """Nova refuses while the node has copies of evacuated servers."""
         self._ask("PUT", f"os-services/{service['id']}", {"status": "enabled", "forced_down": False})
 
-    def act(self, server: Record, action: str, **options: str) -> None:
+    def act(self, server: Record, action: str, **options: str | None) -> None:
         """Begins an action of a server."""
         self._ask("POST", f"servers/{server['id']}/action", {action: options})
 

@@ -20,6 +20,19 @@ def switch(devices: Sequence[Device], action: str) -> str:
     return error
 
 
+def switch_controller(name: str, action: str) -> str:
+    """The same for a controller. Pacemaker reboots it, so its return doesn't depend on Nova.
+
+    Pacemaker's own fencing is no proof. It came before nova-compute was barred, so the node may have resumed servers.
+    """
+    if action == "on":
+        return ""
+    done = subprocess.run(["stonith_admin", "--reboot", name], capture_output=True, errors="replace")
+    return (
+        (" ".join(done.stderr.split()) or f"stonith_admin has ended with {done.returncode}") if done.returncode else ""
+    )
+
+
 def call(device: Device, action: str) -> str:
     """Returns an error, or nothing after a success."""
     lines = "".join(f"{name}={value}\n" for name, value in {**device["options"], "action": action}.items())

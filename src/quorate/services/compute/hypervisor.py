@@ -3,7 +3,8 @@
 nova-compute starts servers through libvirt, with KVM or, on a host without it, with QEMU's emulation. OVN's controller
 connects them to their networks (`chassis`). Neutron's agent passes their requests for metadata to Nova.
 
-A compute node isn't a member of the cluster. So systemd runs its programs, and starts each again when it ends.
+systemd runs these programs, and starts each again when it ends. That holds on a controller, too: servers keep running
+without Pacemaker.
 """
 
 from collections.abc import Iterator
@@ -36,8 +37,13 @@ UNITS = (
     Unit(COMPUTE, enabled=True, watched=True),
     Unit(METADATA, enabled=True, watched=True),
 )
-OWN_UNITS = (COMPUTE, METADATA, CONTROLLER, "ovn-controller.service", chassis.SETTINGS, migration.SSH)
+SERVER_UNITS = (COMPUTE, METADATA, migration.SSH, migration.TLS_SOCKET)
+OWN_UNITS = (*SERVER_UNITS, CONTROLLER, "ovn-controller.service", chassis.SETTINGS)
 """The units that have no other use than the cluster's servers."""
+CONTROLLER_CONFIG = "/etc/nova/compute/nova.conf"
+"""That of nova-compute on a controller."""
+CONTROLLER_MEMORY = 6 << 30
+"""The default of `reserved_memory` on a controller, for each step of `Cluster.size`."""
 METADATA_CONFIG = "/etc/neutron/neutron_ovn_metadata_agent.ini"
 SHARED = ("service_user", "placement", "glance", "cinder", "oslo_concurrency", "oslo_messaging_notifications")
 """Sections of nova.conf that are the same on controllers. All others are for programs that use the database, and
@@ -45,16 +51,34 @@ nova-compute warns if it finds an address of one."""
 
 
 def blueprint(cluster: Cluster) -> Part:
-    """The programs on all compute nodes."""
-    hosts = tuple(cluster.compute_nodes)
+    """The programs on dedicated compute nodes."""
+    hosts = tuple(cluster.dedicated_nodes)
+    shared = (File(openstack.CA, (Secret("tls-ca"),)), File(ovn.CERTIFICATE, (Secret(ovn.SECRET),), mode=0o600))
+    return join(
+        [chassis.blueprint(hosts, cluster), Part(files=dict.fromkeys(hosts, shared)), _programs(hosts, cluster)]
+    )
+
+
+def on_controllers(cluster: Cluster) -> Part:
+    """What controllers with servers get when the cluster is ready. They are a chassis before (`ovn.chassis_of`)."""
+    hosts = tuple(name for name in cluster.nodes if name in cluster.compute_nodes)
+    return _programs(hosts, cluster) if hosts else Part()
+
+
+def config(host: str, cluster: Cluster) -> str:
+    """The path of nova-compute's configuration."""
+    return CONTROLLER_CONFIG if host in cluster.nodes else compute.CONFIG
+
+
+def _programs(hosts: tuple[str, ...], cluster: Cluster) -> Part:
     nova, moves = join(_nova(host, cluster) for host in hosts), migration.files(LIBVIRT, cluster)
     programs = Part(
         packages=dict.fromkeys(hosts, PACKAGES),
-        files={host: _files((*nova.files[host], *moves[host]), cluster) for host in hosts},
+        files={host: _files(host, (*nova.files[host], *moves[host]), cluster) for host in hosts},
         units=dict.fromkeys(hosts, UNITS),
         problems=nova.problems,
     )
-    return join([chassis.blueprint(hosts, cluster), programs, *_clients(hosts, cluster)])
+    return join([programs, *_clients(hosts, cluster)])
 
 
 def _clients(hosts: tuple[str, ...], cluster: Cluster) -> Iterator[Part]:
@@ -79,45 +103,49 @@ def _clients(hosts: tuple[str, ...], cluster: Cluster) -> Iterator[Part]:
         )
 
 
-def _files(own: tuple[File, ...], cluster: Cluster) -> tuple[File, ...]:
+def _files(host: str, own: tuple[File, ...], cluster: Cluster) -> tuple[File, ...]:
+    # systemd gives this folder in /run to the agent's user, root. Neutron's server couldn't write to it any more.
+    folder = "neutron-metadata" if host in cluster.nodes else "neutron"
     return (
-        File(openstack.CA, (Secret("tls-ca"),)),
-        File(ovn.CERTIFICATE, (Secret(ovn.SECRET),), mode=0o600),
         *console.qemu_files(LIBVIRT),
         *own,
         messaging.FAILOVER,
         launcher(PROGRAM, "patches/compute_node", restarts=(COMPUTE,)),
         File(
             f"/etc/systemd/system/{COMPUTE}",
-            (COMPUTE_UNIT + (WITH_RECOVERY if cluster.evacuation else ""),),
+            (COMPUTE_UNIT.format(config=config(host, cluster)) + (WITH_RECOVERY if cluster.evacuation else ""),),
             restarts=(COMPUTE,),
         ),
-        File(METADATA_CONFIG, openstack.config(metadata_settings(cluster)), mode=0o600, restarts=(METADATA,)),
-        File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT,), restarts=(METADATA,)),
+        File(METADATA_CONFIG, openstack.config(metadata_settings(cluster, folder)), mode=0o600, restarts=(METADATA,)),
+        File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT.format(folder=folder),), restarts=(METADATA,)),
     )
 
 
 def _nova(host: str, cluster: Cluster) -> Part:
     """nova.conf, and the site's own files for Nova. The controllers' blueprint reports the service's problems."""
     assert cluster.services.compute, "the checks of the cluster file require it for compute nodes"
-    service = Service(compute.NAME, "nova", compute.CONFIG, settings(host, cluster), programs=(), messaging=True)
+    service = Service(compute.NAME, "nova", config(host, cluster), settings(host, cluster), programs=(), messaging=True)
     main, more, problems = openstack.configuration(service, (COMPUTE,), cluster, host)
     taken = {file.path for file in (*main, *more)}
     own, _ = own_files.files(compute.NAME, cluster.services.compute, "nova", (COMPUTE,), taken)
-    listing = own_files.listing(compute.NAME, (*more, *own), (COMPUTE,))
+    name, listed = ("hypervisor", more) if host in cluster.nodes else (compute.NAME, (*more, *own))
+    listing = own_files.listing(name, listed, (COMPUTE,))
     return Part(files={host: (listing, *main, *more, *own)}, problems=problems)
 
 
 def settings(host: str, cluster: Cluster) -> Settings:
     """The sections of nova.conf."""
     shared, node = compute.settings(cluster), cluster.compute_nodes[host]
+    reserved = Default(CONTROLLER_MEMORY * cluster.size >> 20) if host in cluster.nodes else ""
+    if node.reserved_memory is not None:
+        reserved = str(node.reserved_memory >> 20)
     return {
         "DEFAULT": {
             **shared["DEFAULT"],
             "compute_driver": Default("libvirt.LibvirtDriver"),
             "my_ip": str(cluster.internal_address(host)),
             "resume_guests_state_on_host_boot": Default("true"),
-            **({} if node.reserved_memory is None else {"reserved_host_memory_mb": str(node.reserved_memory >> 20)}),
+            **({"reserved_host_memory_mb": reserved} if reserved else {}),
         },
         # The same account, without the secret of the metadata agents.
         "neutron": shared["placement"],
@@ -138,7 +166,7 @@ def _processor(model: str | None) -> dict[str, str]:
     return {"cpu_mode": "custom", "cpu_models": model} if model else {}
 
 
-def metadata_settings(cluster: Cluster) -> Settings:
+def metadata_settings(cluster: Cluster, folder: str = "neutron") -> Settings:
     """The configuration of the metadata agent."""
     assert cluster.services.network, "the checks of the cluster file require it for compute nodes"
     databases = network.settings(cluster.services.network, cluster)["ovn"]
@@ -153,7 +181,7 @@ def metadata_settings(cluster: Cluster) -> Settings:
         },
         "ovs": {"ovsdb_connection": "unix:/run/openvswitch/db.sock"},
         "ovn": {name: value for name, value in databases.items() if not name.startswith(("ovn_nb_", "dns_"))},
-        "oslo_concurrency": {"lock_path": "/run/neutron"},
+        "oslo_concurrency": {"lock_path": f"/run/{folder}"},
     }
 
 
@@ -177,7 +205,7 @@ Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=nova-compute
 Environment=PYTHONPATH={node_programs.FOLDER}
 # Nova's default is KVM.
 ExecStart=/bin/sh -c '[ -e /dev/kvm ] || export OS_LIBVIRT__VIRT_TYPE=qemu; \\
-    exec {PROGRAM} --config-file {compute.CONFIG}'
+    exec {PROGRAM} --config-file {{config}}'
 Restart=always
 RestartSec=5
 KillMode=mixed
@@ -202,7 +230,7 @@ StartLimitIntervalSec=0
 Type=exec
 # It runs as root, because it makes network namespaces and interfaces.
 WorkingDirectory=/var/lib/neutron
-RuntimeDirectory=neutron
+RuntimeDirectory={{folder}}
 RuntimeDirectoryPreserve=yes
 ExecStart=/usr/bin/neutron-ovn-metadata-agent --config-file {METADATA_CONFIG}
 Restart=always

@@ -89,8 +89,8 @@ def hosts(network: NetworkService, cluster: Cluster) -> tuple[str, ...]:
 
 
 def chassis_of(cluster: Cluster) -> tuple[str, ...]:
-    """The controllers with a provider network. Open vSwitch and OVN's controller connect them to it."""
-    return tuple(host for host in cluster.nodes if cluster.provider_interfaces(host))
+    """The controllers with servers or a provider network. They need Open vSwitch and OVN's controller."""
+    return tuple(host for host in cluster.nodes if host in cluster.compute_nodes or cluster.provider_interfaces(host))
 
 
 def connection(database: Database, network: NetworkService, cluster: Cluster) -> str:

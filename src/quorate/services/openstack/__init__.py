@@ -148,7 +148,7 @@ def configuration(
     ini = Ini(service.name, service.project, main, service.settings, options, service.own)
     own, problems = ini.read(cluster.services.declared()[service.name].settings)
     if host:
-        of_host, problems = ini.read(cluster.compute_nodes[host].settings, cluster.place_of(host))
+        of_host, problems = ini.read(cluster.compute_nodes[host].settings, ("compute-nodes", host))
         own |= {name: merged(own.get(name, {}), each) for name, each in of_host.items()}
     settings = service.settings if service.own.path else merged(service.settings, own.get(main, {}))
     places = {name: f"{folder}/{name}" for name in own if name != main}

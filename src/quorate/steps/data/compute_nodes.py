@@ -17,15 +17,18 @@ from quorate.steps.data.databases import HYPERVISORS, sql_state, why_no_sql
 from quorate.steps.step import Phase, View
 
 
-async def change(design: Design, admin: bytes, hosts: Hosts, say: Say, /, **wanted: object) -> str:
-    """Runs `quorate.node.tasks.compute_services`. Returns its error, or an empty text. Raises HostError."""
-    request = {
+def apis(design: Design) -> dict[str, object]:
+    """The part of a request that `quorate.node.shared.cloud` needs."""
+    return {
         **{name: f"https://{design.services[name].socket}" for name in ("identity", compute.NAME, placement.NAME)},
         "authority": openstack.CA,
         "patience": identity.TOKEN_TIMEOUT,
-        "password": admin.decode(),
-        **wanted,
     }
+
+
+async def change(design: Design, admin: bytes, hosts: Hosts, say: Say, /, **wanted: object) -> str:
+    """Runs `quorate.node.tasks.compute_services`. Returns its error, or an empty text. Raises HostError."""
+    request = {**apis(design), "password": admin.decode(), **wanted}
     host = await hosts.host(design.services[compute.NAME].hosts[0])
     answer = await host.python(node.program("tasks/compute_services"), request, timeout=identity.REGISTER_TIMEOUT)
     for line in answer["done"]:

@@ -124,12 +124,21 @@ class Remove:
         servers = [
             name for name, host in self.design.hosts.items() if ovn.CENTRAL in {unit.name for unit in host.units}
         ]
-        if servers:
+        if servers and (names := tuple(name for name in gone if not self._is_chassis(name))):
             host = await hosts.host(servers[0])
-            await host.run(*delete_chassis(self.design.cluster, tuple(gone)), timeout=60)
+            await host.run(*delete_chassis(self.design.cluster, names), timeout=60)
+
+    def _is_chassis(self, name: str) -> bool:
+        """Whether it is a controller that keeps a provider network."""
+        return name in self.design.hosts and any(file.path == ID_FILE for file in self.design.hosts[name].files)
 
     async def _stop(self, hosts: Hosts, name: str, places: tuple[str, ...], say: Say) -> bool:
         """Stops the programs, and removes the cluster's passwords, keys and settings. Returns whether that is done."""
+        if name in self.design.hosts:  # `leftovers` removes the files of a controller
+            host = await hosts.host(name)
+            await _require_no_servers(host)
+            await _disable(host, hypervisor.SERVER_UNITS if self._is_chassis(name) else hypervisor.OWN_UNITS)
+            return True
         try:
             async with reached(hosts, name, places) as host:
                 if await _belongs(host, self.design.cluster):
@@ -175,19 +184,18 @@ async def _require_no_servers(host: Host) -> None:
         )
 
 
+async def _disable(host: Host, units: tuple[str, ...]) -> None:
+    """Skips those that an interrupted `apply` never installed. libvirt would keep its socket for migrations open."""
+    listed = (await host.run("systemctl", "list-unit-files", "--", *units, check=False)).stdout.split()
+    if known := [unit for unit in units if unit in listed]:
+        await host.run("systemctl", "disable", "--now", "--", *known, under=WITHOUT_SYSV, timeout=STOP_TIMEOUT)
+        await host.run("systemctl", "stop", hypervisor.LIBVIRT, check=False)
+
+
 async def _clean(host: Host, say: Say) -> None:
     """Stops the programs for good, and removes the files. The chassis' ID is last, as it shows whose the host is."""
     await host.run("systemctl", "disable", "--now", watchdog.UNIT, check=False)  # an earlier release had none
-    await host.run(
-        "systemctl",
-        "disable",
-        "--now",
-        "--quiet",
-        "--",
-        *hypervisor.OWN_UNITS,
-        under=WITHOUT_SYSV,
-        timeout=STOP_TIMEOUT,
-    )
+    await _disable(host, hypervisor.OWN_UNITS)
     found = await host.python(PROGRAM, Request(own=leftovers.PLACES).as_json())
     await leftovers.remove(host, sorted(found["own"]), say)
     await host.run("rm", "-f", "--", ID_FILE)
@@ -213,6 +221,8 @@ def obstacles(design: Design, view: View) -> Iterator[Obstacle]:
 def notices(design: Design, view: View) -> Iterator[str]:
     """The compute nodes that still have a mark, each a sentence."""
     for name, places in departed(design, view).items():
+        if name in design.hosts:
+            continue
         yield (
             f"compute node {name} ({', '.join(places)}) left the cluster file. `quorate apply` removes the cluster's "
             "passwords, keys and settings from it when it can log in there. If the host is lost or reinstalled, run "

@@ -52,6 +52,7 @@ PLACES = frozenset(
         "/etc/openstack-dashboard/local_settings.py",
         "/etc/*/*.conf",
         hypervisor.METADATA_CONFIG,
+        hypervisor.CONTROLLER_CONFIG,
         f"{DRBD_FOLDER}*.res",
     }
 )
@@ -197,7 +198,7 @@ async def _is_in_use(host: Host, path: str, say: Say) -> bool:
 
 def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[RemoveAccounts | RemoveFiles, ...]:
     """The steps for all hosts."""
-    wanted = {name: frozenset(file.path for file in host.files) for name, host in design.hosts.items()}
+    wanted = {name: frozenset(file.path for file in design.all_hosts[name].files) for name in design.hosts}
     servers, identities = (
         design.services[name].hosts if name in design.services else () for name in ("database", "identity")
     )

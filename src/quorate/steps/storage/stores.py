@@ -10,8 +10,9 @@ from quorate.errors import Refused
 from quorate.hosts import Hosts
 from quorate.hosts.facts import Request
 from quorate.progress import Say
-from quorate.services import block_storage, compute, image
+from quorate.services import block_storage, image
 from quorate.services.blocks import ceph
+from quorate.services.compute import hypervisor
 from quorate.steps.data.databases import sql_states, why_no_sql
 from quorate.steps.host.files import WriteFile
 from quorate.steps.step import Phase, Step, View
@@ -23,6 +24,7 @@ class Store:
 
     use: str
     config: str
+    """Empty for that of nova-compute."""
     in_ceph: str
     """Matches a line of `config` if the data is in any Ceph."""
     key: str
@@ -46,7 +48,7 @@ STORES = (
         "`store` of `block-storage`",
         "SELECT id FROM cinder.volumes WHERE NOT deleted AND host IS NOT NULL",
     ),
-    Store("servers", compute.CONFIG, "^images_type *= *rbd", "`disks` of `compute`"),
+    Store("servers", "", "^images_type *= *rbd", "`disks` of `compute`"),
 )
 OURS = "^# Written by Quorate"
 
@@ -111,6 +113,5 @@ def store_steps(cluster: Cluster, steps: Iterable[Step]) -> Iterator[KeepStore]:
     """A step for each configuration among these steps that names a store."""
     for step in steps:
         for store in STORES:
-            is_there = bool(store.query) != (step.host in cluster.compute_nodes)
-            if isinstance(step, WriteFile) and step.path == store.config and is_there:
+            if isinstance(step, WriteFile) and step.path == (store.config or hypervisor.config(step.host, cluster)):
                 yield KeepStore(step.host, store, step, store.use in cluster.ceph_uses)

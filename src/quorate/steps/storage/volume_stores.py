@@ -15,9 +15,9 @@ from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.waiting import until
 from quorate.progress import Progress
-from quorate.services import compute
 from quorate.services.block_storage import CONFIG, VOLUME_SERVICE
 from quorate.services.blocks import external_stores
+from quorate.services.compute import hypervisor
 from quorate.steps.data.databases import sql_state
 from quorate.steps.host.files import WriteFile
 from quorate.steps.obstacle import Obstacle
@@ -39,8 +39,8 @@ def request(cluster: Cluster, host: str) -> Request:
 
 def obstacles(cluster: Cluster, state: HostState, steps: Iterable[Step]) -> Iterator[Obstacle]:
     """The stores that a host doesn't reach, if its configuration is due. A store's outage blocks no other change."""
-    path = compute.CONFIG if state.host in cluster.compute_nodes else CONFIG
-    own = (step for step in steps if isinstance(step, WriteFile) and (step.host, step.path) == (state.host, path))
+    paths = (CONFIG, hypervisor.config(state.host, cluster))
+    own = (step for step in steps if isinstance(step, WriteFile) and step.host == state.host and step.path in paths)
     if not state.unreachable or not any(step.differs({state.host: state}) for step in own):
         return
     for key, server in _servers(cluster, state.host).items():

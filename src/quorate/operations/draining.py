@@ -1,0 +1,132 @@
+"""Planned work on a host with servers or routers. They leave first, and then the services of a controller.
+
+The host is disabled in Nova, so it gets no new servers, and `evacuate` doesn't fence it.
+"""
+
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from quorate import node
+from quorate.errors import HostError, Refused
+from quorate.hosts import Hosts
+from quorate.hosts.turns import first_reachable
+from quorate.hosts.waiting import Patience, pause, until
+from quorate.live.effects import Effect, Kind
+from quorate.operations import gateways, routine
+from quorate.operations.routine import Work
+from quorate.progress import Say
+from quorate.services import compute, openstack
+from quorate.services.compute.hypervisor import COMPUTE
+from quorate.site import Site
+from quorate.steps.data.compute_nodes import apis
+
+HANDOVER = 1.0
+"""Seconds for which a server or router is silent when it moves."""
+STALL_TIMEOUT, UP_TIMEOUT, ROUND_TIMEOUT = 1800.0, 300.0, 600.0
+INTERVAL = 3.0
+
+
+async def maintain(site: Site, hosts: Hosts, name: str) -> Work:
+    """Frees a host of all its roles. Raises Refused if the cloud can't spare it."""
+    standby = [await routine.maintain(hosts, site.design, name)] if name in site.cluster.nodes else []
+    works = [await Hypervisor(site, hosts, name).drain()] if name in site.cluster.compute_nodes else []
+    if gateway := await gateways.find(site.cluster, hosts, name):
+        effects = [Effect("routers", Kind.SWITCH_OVER, HANDOVER)] if await gateway.routers() else []
+        if effects:
+            await gateway.require_others()
+        works.append(Work(f"Move the routers off {name}", effects, gateway.leave))
+    if works and standby:
+
+        async def after_another_check(say: Say) -> None:  # the migrations may have taken hours
+            await (await routine.maintain(hosts, site.design, name)).do(say)
+
+        standby = [Work(standby[0].title, standby[0].effects, after_another_check)]
+    return _in_turn(f"Free {name} for planned work", [*works, *standby])
+
+
+async def end_maintenance(site: Site, hosts: Hosts, name: str) -> Work:
+    """Gives a host its roles back. Nothing moves to it."""
+    works = [await routine.end_maintenance(hosts, site.design, name)] if name in site.cluster.nodes else []
+    if name in site.cluster.compute_nodes:
+        works.append(Work(f"Enable {name} in Nova", [], Hypervisor(site, hosts, name).enable))
+    if gateway := await gateways.find(site.cluster, hosts, name):
+        works.append(Work(f"Make {name} a gateway", [], gateway.rejoin))
+    return _in_turn(f"End the planned work on {name}", works)
+
+
+def _in_turn(title: str, works: Sequence[Work]) -> Work:
+    async def do(say: Say) -> None:
+        for each in works:
+            await each.do(say)
+
+    return Work(title, [effect for each in works for effect in each.effects], do) if works[1:] else works[0]
+
+
+@dataclass(frozen=True)
+class Hypervisor:
+    """A compute node in Nova (`quorate.node.tasks.maintenance`)."""
+
+    site: Site
+    hosts: Hosts
+    name: str
+
+    async def drain(self) -> Work:
+        """The live migration of its running servers."""
+        found = await self._ask("look", "`quorate status` shows the reason.")
+        if reasons := "".join(f"\n  - {each}" for each in found["obstacles"]):
+            todo = "Solve that, or stop these servers: `openstack server stop SERVER`."
+            raise Refused(f"the cloud can't spare {self.name}:{reasons}", means="Nothing was changed.", todo=todo)
+        why = f"live migration of {found['moving']}"
+        effects = [Effect("servers", Kind.SWITCH_OVER, HANDOVER, why)] if found["moving"] else []
+
+        async def do(say: Say) -> None:
+            await self._migrate(say)
+            if found["staying"]:
+                say(f"servers that are off or in ERROR stay on {self.name}: {', '.join(found['staying'])}")
+
+        return Work(f"Move the servers off {self.name}", effects, do)
+
+    async def _migrate(self, say: Say) -> None:
+        tried: list[str] = []
+        patience = Patience(STALL_TIMEOUT)
+        todo = (
+            f"{self.name} stays disabled in Nova. `openstack server event list SERVER` leads to the cause. Then run "
+            "this command again, or undo it with `--end`."
+        )
+        while True:
+            asked, answer = time.monotonic(), await self._ask("drain", todo, tried)
+            if not (left := answer["left"]):
+                return
+            if started := answer.get("started"):
+                tried.append(started)
+                say(f"migrating {started} ({len(left)} left)")
+            patience.saw(str(left))
+            if patience.is_over:
+                servers = ", ".join(f"{server} ({state})" for server, state in left.items())
+                raise HostError(f"no progress for {STALL_TIMEOUT:g} s: {servers}", where=self.name, todo=todo)
+            await pause(asked, INTERVAL)
+
+    async def enable(self, say: Say) -> None:
+        """Waits until nova-compute runs. Earlier, `evacuate` could fence the node."""
+
+        async def attempt() -> bool:
+            await (await self.hosts.host(self.name)).run("systemctl", "is-active", COMPUTE)
+            if reason := (await self._ask("end", "")).get("reason"):
+                say(f"{self.name} stays disabled in Nova, because `maintain` hasn't disabled it: {reason}")
+            return True
+
+        say(f"waiting for nova-compute on {self.name}")
+        if not await until(attempt, UP_TIMEOUT, every=INTERVAL):
+            todo = "Start the node, or read `journalctl -u nova-compute` there. Then run this command again."
+            raise HostError("it doesn't report to Nova", where=self.name, means="It stays disabled.", todo=todo)
+
+    async def _ask(self, action: str, todo: str, tried: Sequence[str] = ()) -> Any:
+        password = self.site.secret(openstack.account_secret(compute.NAME)).decode()
+        request = apis(self.site.design) | {"password": password, "host": self.name, "action": action, "tried": tried}
+        host = await first_reachable(self.hosts, self.site.design.services[compute.NAME].hosts)
+        answer = await host.python(node.program("tasks/maintenance"), request, timeout=ROUND_TIMEOUT)
+        if "error" in answer:
+            raise HostError(answer["error"], where=self.name, todo=todo)
+        return answer

@@ -1,0 +1,59 @@
+"""Planned work on a compute node, with the model of Nova."""
+
+import pytest
+
+from quorate.node.evacuation.nova import HOST, STATE, TASK
+from quorate.node.shared.errors import Failed
+from quorate.node.tasks import maintenance
+
+from .test_evacuation import Cloud
+
+
+class Migrating(Cloud):
+    disable = Cloud.set_stage
+
+    def act(self, server, action, **_):
+        assert (action, self.nodes["cmp1"]["status"]) == ("os-migrateLive", "disabled")
+        self.records[server["id"]][TASK] = "migrating"
+
+
+def test_servers_move_one_at_a_time_and_a_failure_is_named_at_the_end():
+    cloud = Migrating(a={}, b={STATE: "paused"}, off={STATE: "stopped"})
+    assert maintenance.look(cloud, "cmp1") == {"moving": 2, "staying": ["off"], "obstacles": []}
+    assert maintenance.drain(cloud, "cmp1", [])["started"] == "a"
+    assert "started" not in maintenance.drain(cloud, "cmp1", []), "as after an interruption"
+    cloud.records["a"][TASK] = None
+    assert maintenance.drain(cloud, "cmp1", ["a"])["started"] == "b"
+    cloud.records["b"] |= {HOST: "cmp2", TASK: None}
+    with pytest.raises(Failed, match=r"has failed for a$"):
+        maintenance.drain(cloud, "cmp1", ["a", "b"])
+    cloud.records["a"][STATE] = "stopped"
+    assert maintenance.drain(cloud, "cmp1", []) == {"left": {}}
+
+
+def test_all_obstacles_are_named_before_any_change():
+    cloud = Migrating(a={}, b={}, c={STATE: "resized"})
+    cloud.free["cmp2"] = 1
+    cloud.disable(cloud.nodes["cmp3"], maintenance.REASON)
+    assert maintenance.look(cloud, "cmp1")["obstacles"] == [
+        "no other node has room for the server b",
+        "the server c can't move in the state resized",
+    ]
+    assert cloud.stage is None
+
+
+def test_the_node_is_not_fenced():
+    cloud = Migrating(a={}, b={})
+    maintenance.drain(cloud, "cmp1", [])
+    cloud.set_power("off")
+    cloud.run(60)
+    assert not cloud.switched
+
+
+@pytest.mark.parametrize("reason", [None, "a bad fan"])
+def test_the_end_enables_no_node_that_an_operator_has_disabled(reason):
+    cloud = Migrating()
+    if reason:
+        cloud.disable(cloud.nodes["cmp1"], reason)
+    maintenance.drain(cloud, "cmp1", [])
+    assert maintenance.end(cloud, "cmp1").get("reason") == cloud.stage == reason
