@@ -22,6 +22,7 @@ PACKAGES = {
     "/usr/sbin/fence_apc_snmp": "fence-agents",
     "/usr/sbin/fence_redfish": "fence-agents",
     "age": "age",
+    "apt-config": "apt",
     "busybox": "busybox-static",
     "chromium": "chromium",
     "cibadmin": "pacemaker-cli-utils",

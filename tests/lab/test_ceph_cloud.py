@@ -1,6 +1,7 @@
 """The reference cloud in containers, after `quorate demo`: its first server, its Ceph, and Tempest."""
 
 import contextlib
+import itertools
 import json
 import re
 from collections.abc import Iterator
@@ -173,3 +174,26 @@ def test_routine_work_on_a_cloud(reference: Site) -> None:
     lines = reference.json("logs", "compute", "--request", "to spawn the instance")
     request = re.search(r"req-[-0-9a-f]{36}", lines[-1]["message"])[0]
     assert {each["host"][:3] for each in reference.json("logs", "--request", request)} == {"ctl", "cmp"}
+
+
+@pytest.mark.long
+def test_old_deleted_rows_are_purged(reference: Site) -> None:
+    node, ages = next(iter(reference.json("status", status=None)["nodes"])), {"old": 31, "recent": 29}
+    tables = {
+        "nova.instances": ("uuid", ""),
+        "cinder.volumes": ("id", ", volume_type_id = (SELECT MIN(id) FROM cinder.volume_types), use_quota = 0"),
+        "glance.image_tags": ("value", ", image_id = (SELECT MIN(id) FROM glance.images)"),
+    }
+    for (table, (key, more)), (name, days) in itertools.product(tables.items(), ages.items()):
+        values = f"{key} = '{name}', deleted = 1, deleted_at = NOW() - INTERVAL {days} DAY, created_at = deleted_at"
+        reference.sql(node, f"REPLACE {table} SET {values}{more}")
+    with changed(reference, "services:\n", "purge_after: 30d\nservices:\n"):
+        reference.quorate("apply")
+        assert "02:00" in reference.on(node, "systemctl", "list-timers", "quorate-purge.timer")
+        for _ in ("with old rows", "without"):
+            reference.on(node, "systemctl", "start", "quorate-purge")
+    for table, (key, _) in tables.items():
+        assert reference.sql(node, f"SELECT {key} FROM {table} WHERE {key} IN ('old', 'recent')") == "recent"
+    assert not reference.sql(node, "SELECT uuid FROM nova.shadow_instances")
+    reference.quorate("apply")
+    assert "purge" not in reference.on(node, "systemctl", "list-timers")

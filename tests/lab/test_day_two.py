@@ -5,6 +5,7 @@ import json
 import re
 import shutil
 import subprocess
+from pathlib import Path
 
 import httpx
 import pytest
@@ -133,3 +134,25 @@ def test_prometheus_and_the_page_show_a_lost_node(office, tmp_path):
         office.quorate("lab", "fail", "ctl3")
         await_that(lambda: alerts("firing") == [("QuorateNodeLost", "ctl3")], "one alert")
         await_that(lambda: re.search("Not ready.*lost contact with ctl3", browser.get("/").text, re.S), "the event")
+
+
+def offer(site, node, *packages):
+    site.on(node, "python3", "-c", Path(__file__).with_name("repack.py").read_text(), *packages)
+
+
+def test_an_upgrade_stops_at_a_failing_package_and_continues(office):
+    office.await_ready(but="A failed action")
+    office.on("ctl1", "crm_resource", "--cleanup")
+    offer(office, "ctl1")
+    for node in ("ctl2", "ctl3"):
+        offer(office, node, "pacemaker", "mariadb-server")
+    boot = office.boot("ctl2")
+    office.on("ctl2", "touch", "/etc/refuse-pacemaker")
+    assert "ctl2: the installation has failed" in office.quorate("upgrade", "--yes", status=1).stderr
+    assert office.json("backup", "list")
+    office.on("ctl3", "test", "!", "-e", "/usr/share/pacemaker.updated")
+    office.on("ctl2", "rm", "/etc/refuse-pacemaker")
+    offer(office, "ctl3")
+    assert "Upgraded: ctl2." in office.quorate("upgrade", "--yes", "--no-backup").stdout
+    assert office.boot("ctl2") == boot
+    assert "No host has updates" in office.quorate("upgrade").stdout

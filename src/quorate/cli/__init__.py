@@ -17,6 +17,7 @@ examples           `examples`: write example cluster files
 converge           `plan` and `apply`: show and make the changes that the cluster file requires
 plan_output        the result of `plan` as text and JSON
 routine            `maintain`, `move` and `restart`
+upgrade            `upgrade`: package updates, one host at a time
 effects            the effects of a change on clients
 logs               `logs`: the merged journals
 monitoring         `serve` and `monitoring`: the live page, and files for Prometheus and Grafana

@@ -55,7 +55,11 @@ def backup(
             todo = f"Write `quorate backup {context.invoked_subcommand} --{right} ...`."
             raise InputError(f"`--{given[0]}` belongs after `{context.invoked_subcommand}`", todo=todo)
         return
-    site = open_site(file)
+    make(open_site(file), to)
+
+
+def make(site: Site, to: str | None) -> None:
+    """Makes a backup, and prints where it is."""
     if site.secrets.create([KEY]):
         print(
             f"New key: {site.secrets.path(KEY)}\n"

@@ -32,6 +32,7 @@ MODULES = {
     "maintain": "routine",
     "move": "routine",
     "restart": "routine",
+    "upgrade": "upgrade",
     "verify": "verify",
     "recover": "recover",
     "clean": "clean",

@@ -35,7 +35,10 @@ def maintain(
     yes: Yes = False,
     file: ClusterFile = DEFAULT_FILE,
 ) -> None:
-    """Move all services, servers and routers off a node, for planned work. Refuses if the cloud can't spare it."""
+    """Move all services, servers and routers off a node, for planned work.
+
+    Refuses if the cloud can't spare it.
+    """
     site = Site.open(file)
     if node not in site.cluster.all_hosts:
         what = f"`{node}` is neither a controller nor a compute node"

@@ -136,7 +136,7 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         name=name,
         nodes=controllers,
         networks=networks,
-        **worked.given((), written, "region", "ssh_user", "metrics_port"),
+        **worked.given((), written, "region", "ssh_user", "metrics_port", "purge_after"),
         token=worked.choose(("token",), written.token, TOKEN, "longer than a busy node stalls"),
         disk_timeout=_disk_timeout(worked, written.disk_timeout, objectives.values()),
         services=services,

@@ -400,6 +400,8 @@ class Cluster(Model):
     ssh_user: str = SSH_USER
     metrics_port: int | None = None
     """Of the exporter for Prometheus. None: there is none."""
+    purge_after: timedelta | None = None
+    """The age at which deleted rows are removed. None: never."""
     size: int = 1
     """The factor for the processes of APIs. It isn't in the file: `plan` and `apply` measure it on the controllers."""
 

@@ -34,6 +34,7 @@ from quorate.cluster.values import (
     Cidr,
     Count,
     CpuModel,
+    Days,
     Device,
     DiskTimeout,
     Duration,
@@ -316,6 +317,7 @@ class WrittenCluster(Written):
     region: Region = None
     ssh_user: Login = None
     metrics_port: Port = None
+    purge_after: Days = None
     networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
     token: Token = None
     disk_timeout: DiskTimeout = None

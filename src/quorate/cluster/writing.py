@@ -46,6 +46,7 @@ def spell(cluster: Cluster) -> dict[str, Any]:
     return {
         "cluster": cluster.name,
         **cluster.model_dump(include={"region", "ssh_user", "metrics_port"}, exclude_defaults=True),
+        **({"purge_after": units.write_duration(cluster.purge_after)} if cluster.purge_after else {}),
         "nodes": {name: _node(node) for name, node in cluster.nodes.items()},
         **({"compute-nodes": compute_nodes} if compute_nodes else {}),
         "networks": {name: _network(network) for name, network in cluster.networks.items()},

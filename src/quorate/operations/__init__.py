@@ -7,6 +7,8 @@ to_galera        the database, from a volume into a Galera cluster
 routine          `maintain`, `move` and `restart`, with their checks and effects
 draining         `maintain` for a host with servers or routers
 gateways         the handover of routers
+updates          the package updates that a host can get
+upgrading        the upgrade of one host
 standby          the standby of a node
 switching        the switch-over of a service
 rotation         the rotation of Identity's keys

@@ -14,6 +14,7 @@ from quorate.hosts import Hosts
 from quorate.hosts.turns import first_reachable
 from quorate.hosts.waiting import Patience, pause, until
 from quorate.live.effects import Effect, Kind
+from quorate.node.tasks.maintenance import REASON
 from quorate.operations import gateways, routine
 from quorate.operations.routine import Work
 from quorate.progress import Say
@@ -28,10 +29,10 @@ STALL_TIMEOUT, UP_TIMEOUT, ROUND_TIMEOUT = 1800.0, 300.0, 600.0
 INTERVAL = 3.0
 
 
-async def maintain(site: Site, hosts: Hosts, name: str) -> Work:
+async def maintain(site: Site, hosts: Hosts, name: str, reason: str = REASON) -> Work:
     """Frees a host of all its roles. Raises Refused if the cloud can't spare it."""
     standby = [await routine.maintain(hosts, site.design, name)] if name in site.cluster.nodes else []
-    works = [await Hypervisor(site, hosts, name).drain()] if name in site.cluster.compute_nodes else []
+    works = [await Hypervisor(site, hosts, name, reason).drain()] if name in site.cluster.compute_nodes else []
     if gateway := await gateways.find(site.cluster, hosts, name):
         effects = [Effect("routers", Kind.SWITCH_OVER, HANDOVER)] if await gateway.routers() else []
         if effects:
@@ -46,11 +47,11 @@ async def maintain(site: Site, hosts: Hosts, name: str) -> Work:
     return _in_turn(f"Free {name} for planned work", [*works, *standby])
 
 
-async def end_maintenance(site: Site, hosts: Hosts, name: str) -> Work:
+async def end_maintenance(site: Site, hosts: Hosts, name: str, reason: str = REASON) -> Work:
     """Gives a host its roles back. Nothing moves to it."""
     works = [await routine.end_maintenance(hosts, site.design, name)] if name in site.cluster.nodes else []
     if name in site.cluster.compute_nodes:
-        works.append(Work(f"Enable {name} in Nova", [], Hypervisor(site, hosts, name).enable))
+        works.append(Work(f"Enable {name} in Nova", [], Hypervisor(site, hosts, name, reason).enable))
     if gateway := await gateways.find(site.cluster, hosts, name):
         works.append(Work(f"Make {name} a gateway", [], gateway.rejoin))
     return _in_turn(f"End the planned work on {name}", works)
@@ -71,6 +72,7 @@ class Hypervisor:
     site: Site
     hosts: Hosts
     name: str
+    reason: str
 
     async def drain(self) -> Work:
         """The live migration of its running servers."""
@@ -114,7 +116,7 @@ class Hypervisor:
         async def attempt() -> bool:
             await (await self.hosts.host(self.name)).run("systemctl", "is-active", COMPUTE)
             if reason := (await self._ask("end", "")).get("reason"):
-                say(f"{self.name} stays disabled in Nova, because `maintain` hasn't disabled it: {reason}")
+                say(f"{self.name} stays disabled in Nova, because this command hasn't disabled it: {reason}")
             return True
 
         say(f"waiting for nova-compute on {self.name}")
@@ -124,7 +126,13 @@ class Hypervisor:
 
     async def _ask(self, action: str, todo: str, tried: Sequence[str] = ()) -> Any:
         password = self.site.secret(openstack.account_secret(compute.NAME)).decode()
-        request = apis(self.site.design) | {"password": password, "host": self.name, "action": action, "tried": tried}
+        request = apis(self.site.design) | {
+            "password": password,
+            "host": self.name,
+            "action": action,
+            "tried": tried,
+            "reason": self.reason,
+        }
         host = await first_reachable(self.hosts, self.site.design.services[compute.NAME].hosts)
         answer = await host.python(node.program("tasks/maintenance"), request, timeout=ROUND_TIMEOUT)
         if "error" in answer:

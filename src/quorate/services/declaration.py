@@ -21,6 +21,11 @@ class Command:
     successes: tuple[int, ...] = (0,)
 
 
+def manage(project: str, *words: str, successes: tuple[int, ...] = (0,)) -> Command:
+    """A command of a project's own tool, as its user."""
+    return Command((f"{project}-manage", *words), ("runuser", "--user", project, "--"), successes=successes)
+
+
 @dataclass(frozen=True)
 class Task:
     """Idempotent commands for one host of the service, or for each of `hosts`."""
@@ -64,3 +69,5 @@ class Declaration:
     """The least memory of a controller in the lab."""
     after_restore: Callable[[Restored], Iterable[Task]] = lambda _: ()
     """What makes its state outside the database agree with restored tables."""
+    purge: tuple[Command, ...] = ()
+    """Removes the rows that were deleted over `{days}` ago, which is `{before}` a moment in UTC."""

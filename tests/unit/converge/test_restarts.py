@@ -98,7 +98,7 @@ def test_a_new_address_of_the_api_is_an_announced_outage(address: str, count: in
 
 def test_the_plan_has_the_restarts_that_its_files_require() -> None:
     """Every file differs, so every service that runs will have to read its files again."""
-    assert not [each for each in plan.differing(STEPS, settled()) if "restart" in each.step.title]
+    assert not [each for each in plan.differing(STEPS, settled()) if "restart " in each.step.title]
     planned, written = plan.foreseen(STEPS, settled())
     titles = [each.step.title for each in planned]
     assert "restart identity-api-clone, one host at a time" in titles

@@ -1,7 +1,7 @@
 """One round of planned work on a compute node: JSON request on stdin, JSON answer on stdout.
 
 The request has the keys of `compute_services` for the APIs, the `password` of Nova's account, the `host`, the servers
-that were `tried` before, and an `action`. The answer is that of its function, or an `error`.
+that were `tried` before, a `reason` and an `action`. The answer is that of its function, or an `error`.
 """
 
 import json
@@ -12,7 +12,8 @@ from quorate.node.evacuation import room, stages
 from quorate.node.evacuation.nova import FOR_SURVEYS, HOST, STATE, TASK, Nova, Record, age, is_left_alone
 from quorate.node.shared.errors import Failed
 
-REASON = "planned work (quorate maintain)"
+REASON = "planned work with Quorate"
+"""The beginning of each `reason` for which a node is disabled here."""
 MOVABLE, WITHOUT_PROCESS = ("active", "paused"), ("stopped", "suspended", "shelved", "error")
 
 
@@ -46,11 +47,11 @@ def look(nova: Nova, host: str) -> Record:
     return {"moving": len(moving), "staying": staying, "obstacles": obstacles}
 
 
-def drain(nova: Nova, host: str, tried: Container[str]) -> Record:
+def drain(nova: Nova, host: str, tried: Container[str], reason: str = REASON) -> Record:
     """Disables the node, and migrates one server at a time. Names the one `started`, and those that are `left`."""
     service = nova.services().get(host)
     if service and not is_left_alone(service) and service["disabled_reason"] not in stages.ALL:
-        nova.disable(service, REASON)
+        nova.disable(service, reason)
     own = (each for each in nova.servers(host=host) if each[HOST] == host)
     left = [each for each in own if each[TASK] or each[STATE] not in WITHOUT_PROCESS]
     answer = {"left": {each["id"]: f"{each[TASK] or each[STATE]}, {each.get('progress', 0)}%" for each in left}}
@@ -63,12 +64,12 @@ def drain(nova: Nova, host: str, tried: Container[str]) -> Record:
     return {**answer, "started": due[0]["id"]}
 
 
-def end(nova: Nova, host: str) -> Record:
-    """Enables the node when it reports. `reason` is that of an operator or a recovery, for which it stays disabled."""
+def end(nova: Nova, host: str, reason: str = REASON) -> Record:
+    """Enables the node when it reports. Answers with any other `reason`, for which it stays disabled."""
     service = nova.services().get(host)
     if not service or service["status"] == "enabled":
         return {}
-    if service["disabled_reason"] != REASON:
+    if not (service["disabled_reason"] or "").startswith(reason):
         return {"reason": service["disabled_reason"] or "no reason given"}
     if age(service["updated_at"]) > stages.OVERDUE:
         return {"error": "it doesn't report to Nova"}
@@ -82,9 +83,9 @@ def main() -> None:
     try:
         nova, host = Nova(request, request["password"], request["patience"]), request["host"]
         if request["action"] == "drain":
-            answer = drain(nova, host, request["tried"])
+            answer = drain(nova, host, request["tried"], request["reason"])
         else:
-            answer = {"look": look, "end": end}[request["action"]](nova, host)
+            answer = look(nova, host) if request["action"] == "look" else end(nova, host, request["reason"])
     except (Failed, OSError) as error:
         answer = {"error": str(error)}
     print(json.dumps(answer))

@@ -3,6 +3,7 @@
 firewall           loads the node's firewall
 watchdog           ends suspended processes of OVN, Open vSwitch and the hypervisor
 exporter           answers Prometheus with the node's metrics
+purge              removes old deleted rows
 find_peer          selects the broker whose cluster a new RabbitMQ broker joins
 ovn_database       makes the files of OVN's databases, and lets their servers join
 end_requests.lua   ends the requests in HAProxy whose server is down

@@ -23,7 +23,7 @@ from quorate.services import key_manager, openstack
 from quorate.services.block_storage import iscsi_targets, volume_backups
 from quorate.services.blocks import ceph, external_stores
 from quorate.services.blocks.own_settings import Default
-from quorate.services.declaration import Declaration
+from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.programs import HANG_TIMER
 from quorate.services.parts import Part, join
@@ -182,4 +182,5 @@ DECLARATION = Declaration(
     probe="block_storage:BlockStorage",
     probe_needs_server=True,
     lab_gibibytes=_lab_gibibytes,
+    purge=(manage("cinder", "db", "purge", "{days}"),),
 )

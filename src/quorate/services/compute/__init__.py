@@ -18,7 +18,7 @@ from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.slow_nodes import request_limit
 from quorate.services.compute import after_restore, console
-from quorate.services.declaration import Declaration
+from quorate.services.declaration import Declaration, manage
 from quorate.services.messaging import rabbitmq
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.parts import Cell, Part, Secret, join
@@ -147,6 +147,16 @@ def settings(cluster: Cluster) -> Settings:
     }
 
 
+OLD_ROWS = ("--all-cells", "--before={before}")
 DECLARATION = Declaration(
-    blueprint, cache_user="nova", probe="compute:Compute", lab_gibibytes=lambda _: 4, after_restore=after_restore.tasks
+    blueprint,
+    cache_user="nova",
+    probe="compute:Compute",
+    lab_gibibytes=lambda _: 4,
+    after_restore=after_restore.tasks,
+    purge=(
+        # Their other statuses mean that rows were archived, and that none was purged.
+        manage("nova", "db", "archive_deleted_rows", *OLD_ROWS, "--until-complete", "--task-log", successes=(0, 1)),
+        manage("nova", "db", "purge", *OLD_ROWS, successes=(0, 3)),
+    ),
 )

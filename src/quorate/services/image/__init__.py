@@ -30,7 +30,7 @@ from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_id, numbered, replicated_filesystem
 from quorate.services.database import mariadb
-from quorate.services.declaration import Declaration
+from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.oslo import Own
 from quorate.services.openstack.volume_placement import placement
@@ -249,4 +249,9 @@ def settings(image: Image, cluster: Cluster) -> Settings:
     }
 
 
-DECLARATION = Declaration(blueprint, cache_user="glance", probe="image:Image")
+DECLARATION = Declaration(
+    blueprint,
+    cache_user="glance",
+    probe="image:Image",
+    purge=(manage("glance", "db", "purge", "--age_in_days={days}", "--max_rows=100000"),),
+)

@@ -9,7 +9,7 @@ Without Heat's CloudFormation API, servers report to its own API.
 from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
 from quorate.services.blocks.own_settings import Default
-from quorate.services.declaration import Declaration
+from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.programs import HANG_TIMER
 from quorate.services.parts import Account, Part, Secret
@@ -86,4 +86,9 @@ def settings(cluster: Cluster) -> Settings:
     }
 
 
-DECLARATION = Declaration(blueprint, cache_user="heat", lab_gibibytes=lambda _: 4)
+DECLARATION = Declaration(
+    blueprint,
+    cache_user="heat",
+    lab_gibibytes=lambda _: 4,
+    purge=(manage("heat", "purge_deleted", "{days}"),),
+)

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate import node
-from quorate.design import evacuation, membership, monitoring
+from quorate.design import evacuation, membership, monitoring, purge, unattended
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Host, Hosts
@@ -33,7 +33,7 @@ from quorate.steps.host.units import WITHOUT_SYSV
 from quorate.steps.removal import aside
 from quorate.steps.step import Phase, View
 
-DAEMONS = {each.SETTINGS: each.UNIT for each in (evacuation, membership, monitoring)}
+DAEMONS = {each.SETTINGS: each.UNIT for each in (evacuation, membership, monitoring, purge)}
 """Quorate's own units, by the file with their settings."""
 PLACES = frozenset(
     {
@@ -44,6 +44,8 @@ PLACES = frozenset(
         f"{fingerprints.FOLDER}*",
         "/etc/quorate/firewall.*",
         *DAEMONS,
+        unattended.APT,
+        unattended.NEEDRESTART,
         "/etc/quorate/haproxy.cfg",
         "/etc/quorate/image-paste.ini",
         "/etc/systemd/system/*.d/quorate.conf",

@@ -1,0 +1,141 @@
+"""The upgrade of a host's packages: free it, install them, restart it, and give it its roles back.
+
+Marks on the host say that it has begun, and which boot must end. Each step is idempotent, so a repeated run takes all.
+"""
+
+import contextlib
+from dataclasses import dataclass
+
+from quorate.errors import HostError
+from quorate.hosts import CommandFailed, Host, Hosts
+from quorate.hosts.pacemaker import DAEMONS
+from quorate.hosts.turns import in_turns
+from quorate.hosts.waiting import until
+from quorate.node.tasks import maintenance
+from quorate.operations import draining, routine, updates
+from quorate.operations.updates import Updates
+from quorate.progress import Say
+from quorate.services.network.chassis import SWITCH
+from quorate.site import Site
+from quorate.steps import locks, marks
+from quorate.steps.host.packages import INSTALL_TIMEOUT, NONINTERACTIVE
+
+BEGUN, REBOOT = "upgrade", "upgrade-reboot:"
+REASON = f"{maintenance.REASON}: upgrade"
+REQUIRED = "/run/reboot-required"
+LOG = "/var/log/quorate-upgrade.log"
+DETACHED = ("setsid", "--wait", "sh", "-c", f'exec "$@" </dev/null >>{LOG} 2>&1', "sh", *NONINTERACTIVE)
+"""dpkg finishes its work if the connection ends."""
+SPACE = 1 << 30
+"""Free bytes that the installation needs."""
+BOOT_TIMEOUT, RESTART_TIMEOUT = 1800.0, 600.0
+
+
+@dataclass(frozen=True)
+class Candidate:
+    """A host before its upgrade."""
+
+    name: str
+    updates: Updates
+    blockers: tuple[str, ...] = ()
+    has_begun: bool = False
+    reboots: bool = False
+
+    @property
+    def is_due(self) -> bool:
+        """Whether there is anything to do."""
+        return bool(self.updates.versions) or self.has_begun or self.reboots
+
+
+async def survey(site: Site, hosts: Hosts) -> list[Candidate]:
+    """All hosts: an unfinished one first, then the controllers. Changes only apt's lists."""
+
+    async def one(name: str) -> Candidate:
+        try:
+            return await _examine(await hosts.host(name))
+        except HostError as error:
+            return Candidate(name, Updates({}), (error.what,))
+
+    return sorted(await in_turns(hosts, site.cluster.all_hosts, one), key=lambda each: not each.has_begun)
+
+
+async def _examine(host: Host) -> Candidate:
+    if has_begun := await _exists(host, f"{marks.FOLDER}/{BEGUN}"):
+        await locks.run_locked(host, BEGUN, "true", timeout=INSTALL_TIMEOUT)  # dpkg may still run
+    await updates.refresh(host)
+    found = await updates.available(host)
+    blockers = [*found.blockers()]
+    if not has_begun and (await host.run("dpkg", "--audit", check=False)).stdout:
+        blockers.append("an earlier installation is incomplete. `dpkg --audit` shows what to do.")
+    free = (await host.run("df", "--block-size=1", "--output=avail", "/usr", "/var")).stdout.split()[1:]
+    if found.versions and min(map(int, free)) < SPACE:
+        blockers.append("/usr and /var need 1 GiB of free space. Try `apt-get clean`.")
+    return Candidate(host.name, found, tuple(blockers), has_begun, found.need_reboot or await _awaits_reboot(host))
+
+
+async def upgrade(site: Site, hosts: Hosts, name: str, say: Say) -> None:
+    """Raises Refused or HostError. The host then stays out of service."""
+    work, host = await draining.maintain(site, hosts, name, REASON), await hosts.host(name)
+    await marks.make(host, BEGUN)
+    await work.do(say)
+    await routine.wait_for_services(hosts, site.design, say)
+    if name in site.cluster.nodes:
+        await host.run("systemctl", "stop", *DAEMONS, timeout=RESTART_TIMEOUT)
+    await _install(host, say)
+    if await _awaits_reboot(host):
+        say("rebooting")
+        await _reboot(hosts, name)
+    else:  # a package restarts its own daemon, but not the users of its library
+        units = [each.name for each in site.design.all_hosts[name].units if each.enabled and each.name != SWITCH]
+        services = [each for each in units if each.endswith(".service")]
+        await host.run("systemctl", "restart", "--", *services, timeout=RESTART_TIMEOUT)
+    await (await draining.end_maintenance(site, hosts, name, REASON)).do(say)
+    await routine.wait_for_services(hosts, site.design, say)
+    await (await hosts.host(name)).run("find", marks.FOLDER, "-name", f"{BEGUN}*", "-delete")
+
+
+async def _install(host: Host, say: Say) -> None:
+    found = await updates.available(host)  # apt's timer may have changed the lists
+    if blocker := next(found.blockers(), None):
+        raise HostError(blocker, where=host.name, todo="Then run `quorate upgrade` again.")
+    if found.need_reboot:
+        await marks.make(host, REBOOT + await _boot(host))
+    say(f"installing packages: {len(found.versions)}")
+    await host.put(LOG, b"", mode=0o600)
+    with contextlib.suppress(CommandFailed):  # a newer version may repair that package
+        configure = ("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
+        await locks.run_locked(host, BEGUN, *configure, under=DETACHED, timeout=INSTALL_TIMEOUT)
+    try:
+        await locks.run_locked(host, BEGUN, *updates.UPGRADE, under=DETACHED, timeout=INSTALL_TIMEOUT)
+    except CommandFailed:
+        lines = (await host.run("tail", "--lines=8", LOG)).stdout.splitlines()
+        raise HostError(
+            "\n    ".join(["the installation has failed:", *lines]),
+            where=host.name,
+            means="This host stays out of service. No further one was changed.",
+            todo=f"{LOG} there has apt's output. Solve the problem, and run `quorate upgrade` again.",
+        ) from None
+
+
+async def _reboot(hosts: Hosts, name: str) -> None:
+    before = await _boot(host := await hosts.host(name))
+    await host.run("systemd-run", "--quiet", "--on-active=1", "--timer-property=AccuracySec=1", "systemctl", "reboot")
+
+    async def is_back() -> bool:
+        return await _boot(await hosts.host(name)) != before
+
+    if not await until(is_back, BOOT_TIMEOUT, every=2):
+        todo = "Look at its console. When it runs, run `quorate upgrade` again."
+        raise HostError(f"it isn't back {BOOT_TIMEOUT:g} s after its reboot", where=name, todo=todo)
+
+
+async def _awaits_reboot(host: Host) -> bool:
+    return await _exists(host, REQUIRED) or await _exists(host, f"{marks.FOLDER}/{REBOOT}{await _boot(host)}")
+
+
+async def _boot(host: Host) -> str:
+    return (await host.run("cat", "/proc/sys/kernel/random/boot_id")).stdout.strip()
+
+
+async def _exists(host: Host, path: str) -> bool:
+    return not (await host.run("test", "-e", path, check=False)).status
