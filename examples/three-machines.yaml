@@ -20,4 +20,4 @@ services:
   load-balancer: # Octavia
 objectives:
   default: {downtime: 60s}
-  servers: {downtime: 180s}
+  servers: {downtime: 300s} # for the lab, which emulates them

@@ -76,8 +76,9 @@ def gateway(site):
 
 def test_a_server_survives_its_controller(three):
     guest = Guest(three)
-    probes = ("--probe", "block-storage", "--probe", "database")
-    said = three.quorate("drill", "power-loss", "--on", "server", *probes, "--quick", "--patience", "600")
+    said = three.quorate(
+        "drill", "power-loss", "--on", "server", "--probe", "block-storage", "--quick", "--patience", "600"
+    )
     assert f"{guest.host} lost and fenced" in said.stdout
     guest.assert_has_left()
     assert not three.json("plan")

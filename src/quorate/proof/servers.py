@@ -10,6 +10,8 @@ from quorate.proof.budget import FENCING
 from quorate.proof.dependencies.hardware import Hardware
 from quorate.proof.dependencies.tree import Tree
 
+MEMBERSHIP = 2.2
+"""Token time-outs until Corosync has a new membership."""
 RESTART = 46.0
 """Seconds from the request until the lab's small server answers (docs/measured.md)."""
 
@@ -17,7 +19,10 @@ RESTART = 46.0
 def downtime(cluster: Cluster) -> float:
     """The expected seconds for the first servers of a dead node."""
     assert cluster.evacuation
-    return round(max(cluster.evacuation.after.seconds, OVERDUE) + FENCING + RESTART)
+    waits: list[float] = [cluster.evacuation.after.seconds, OVERDUE]
+    if cluster.nodes.keys() & cluster.compute_nodes:  # Nova's API fails over first
+        waits.append(MEMBERSHIP * cluster.token.total_seconds() + FENCING + OVERDUE)
+    return round(max(waits) + FENCING + RESTART)
 
 
 def unprotected(cluster: Cluster, survey: str) -> Iterator[tuple[Path, str]]:

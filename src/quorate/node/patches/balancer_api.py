@@ -3,6 +3,8 @@
 Octavia makes a driver at its start, and another for each request. The first would wait for the driver agent, which
 starts after the API, and its connection to OVN wouldn't survive the fork. Each of the others would ask OVN's servers
 for their schema in a fixed order, and so wait for a dead one.
+
+The client that acts for a user would ask Neutron's versioned URL for the list of versions, and fail.
 """
 
 import functools
@@ -24,5 +26,7 @@ def get_driver(provider: Any) -> Any:
 
 
 import_module("ovn_octavia_provider.driver")
+network_client: Any = import_module("openstack.network.v2._proxy").Proxy
+network_client.skip_discovery = True
 factory.get_driver, app._init_drivers = get_driver, lambda: None
 application = app.setup_app(argv=["octavia-api"])

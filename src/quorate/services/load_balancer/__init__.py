@@ -69,8 +69,8 @@ def settings(cluster: Cluster) -> Settings:
         "database": openstack.sql(NAME, "octavia", cluster),
         "keystone_authtoken": openstack.authtoken(NAME, "octavia", cluster),
         "service_auth": user,
-        # The provider ignores `valid_interfaces` here.
-        "neutron": user | {"endpoint_override": openstack.internal_url(network.PORT, cluster)},
+        # The provider ignores `valid_interfaces` here. If Neutron is down at its start, it never finds the version.
+        "neutron": user | {"endpoint_override": openstack.internal_url(network.PORT, cluster) + "/v2.0"},
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_messaging_notifications": {"driver": "noop"},
     }
