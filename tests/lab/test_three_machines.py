@@ -123,6 +123,7 @@ def test_a_load_balancer_is_repaired_and_restored(three, tmp_path):
     three.quorate("restore", "--from", str(tmp_path), "--yes", "--database=neutron", "--database=octavia")
     await_that(lambda: _written(three, address), "an answer through the restored load balancer", 60)
     assert newer not in three.on("node1", "ovn-nbctl", "--no-leader-only", "list", "Load_Balancer")
+    three.run("balancer", id_, "delete")
 
 
 def test_maintain_moves_servers_and_routers_before_a_reboot(three):

@@ -3,8 +3,8 @@
 import asyncio
 
 from quorate.design.model import Design
-from quorate.errors import HostError
 from quorate.hosts import CommandFailed, Host, Hosts
+from quorate.hosts.turns import first_reachable
 from quorate.progress import Say
 from quorate.services.declaration import Command, Task
 
@@ -36,10 +36,4 @@ async def _output(host: Host, command: Command, timeout: float) -> str:
 
 async def any_of(hosts: Hosts, design: Design, service: str) -> Host:
     """The first reachable host of a service. Raises HostError."""
-    *others, last = design.services[service].hosts
-    for name in others:
-        try:
-            return await hosts.host(name)
-        except HostError:
-            continue
-    return await hosts.host(last)
+    return await first_reachable(hosts, design.services[service].hosts)

@@ -35,9 +35,10 @@ async def reconcile(
     steps: dict[str, Callable[[Say], Awaitable[None]]] = {}
     if "identity" in design.services and restored_accounts.TABLE in restored.tables:
         steps["Set the passwords of services"] = partial(set_passwords, hosts, design, secret)
-    for name in reversed([*design.services]):  # networks before Placement: running servers need them
-        for task in SERVICES[name].after_restore(restored):
-            steps[task.title] = partial(tasks.run, task, hosts, design, name)
+    names = reversed([*design.services])  # networks before Placement: running servers need them
+    due = [(task, name) for name in names for task in SERVICES[name].after_restore(restored)]
+    for task, name in sorted(due, key=lambda each: each[0].is_last):
+        steps[task.title] = partial(tasks.run, task, hosts, design, name)
     failures = []
     for title, step in steps.items():
         try:

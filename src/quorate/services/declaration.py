@@ -37,6 +37,8 @@ class Task:
     """A command, and its output on a host that doesn't need the task."""
     done: str = ""
     """The line of progress, after the name of a host."""
+    is_last: bool = False
+    """Whether it needs the results of other services' tasks."""
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ from quorate.backup import verified
 from quorate.backup.catalogue import DATA, DESCRIPTION, Backup, Unusable, describe
 from quorate.cli.main import commands
 from quorate.credentials.secrets import Secrets
+from quorate.design import unattended
 from quorate.errors import InputError
 from quorate.services.database.mariadb import BACKUP_PACKAGES
 from quorate.site import Site
@@ -126,6 +127,7 @@ def test_the_key_in_the_cluster_file_adds_packages_and_binary_logs(file: Path) -
         added = set(host.packages) - set(without.hosts[name].packages)
         assert added == (set(BACKUP_PACKAGES) if name in ("a", "b") else set())
         changed = [(new, old) for new, old in zip(host.files, without.hosts[name].files, strict=True) if new != old]
+        changed = [(new, old) for new, old in changed if new.path != unattended.APT]  # it lists the packages
         assert len(changed) == (name in ("a", "b"))
         for new, old in changed:
             assert new.restarts == old.restarts == ("mariadb.service",)

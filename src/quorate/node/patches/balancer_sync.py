@@ -2,9 +2,11 @@
 """Makes OVN's load balancers equal to Octavia's. Run it as Octavia's user, on a host with the driver agent.
 
 The provider's own tool ends before its thread has restored the floating IPs, and deletes no load balancer.
+It also fails after it has created one, because it nests the results.
 """
 
 from importlib import import_module
+from typing import Any
 
 tool = import_module("ovn_octavia_provider.cmd.octavia_ovn_db_sync_util")
 clients = import_module("ovn_octavia_provider.common.clients")
@@ -12,11 +14,24 @@ OF_OCTAVIA = "neutron:vip_port_id"
 """A label. Neutron's port forwardings are in the same table."""
 
 
+def flattened(status: dict[str, Any]) -> dict[str, list[Any]]:
+    """The results by kind of object. An entry without an ID is a whole status itself."""
+    found: dict[str, list[Any]] = {}
+    for kind, entries in status.items():
+        for entry in filter(None, entries):
+            for name, own in ({kind: [entry]} if "id" in entry else flattened(entry)).items():
+                found.setdefault(name, []).extend(own)
+    return found
+
+
 def main() -> None:
     """Reads Octavia's configuration."""
     tool.logging.setup(tool.setup_conf(), "octavia")
     driver = tool.driver.OvnProviderDriver()
     helper = driver._ovn_helper
+    report = helper._update_status_to_octavia
+    helper._update_status_to_octavia = lambda status: report(flattened(status))
+    helper._find_ovn_lbs_with_retry = helper._find_ovn_lbs  # it would wait 15 s for each missing one
     rows = helper.ovn_nbdb_api.db_list("Load_Balancer").execute(check_error=True)  # first, so that new ones stay
     known = {each.id for each in clients.get_octavia_client().load_balancers()}
     for row in rows:

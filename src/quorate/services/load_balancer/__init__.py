@@ -20,7 +20,9 @@ NAME = "load-balancer"
 PORT = 9876
 ENTRY, AGENT, SYNC = (f"/usr/lib/quorate/balancer_{name}.py" for name in ("api", "agent", "sync"))
 CERTIFICATE = "/etc/quorate/tls/load-balancer-ovn.pem"
-SYNCHRONISE = Task("Synchronise the load balancers", (Command((SYNC,), ("runuser", "--user", "octavia", "--")),))
+SYNCHRONISE = Task(
+    "Synchronise the load balancers", (Command((SYNC,), ("runuser", "--user", "octavia", "--")),), is_last=True
+)
 
 
 def blueprint(balancer: Api, cluster: Cluster) -> Part:
