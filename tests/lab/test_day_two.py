@@ -140,19 +140,20 @@ def offer(site, node, *packages):
     site.on(node, "python3", "-c", Path(__file__).with_name("repack.py").read_text(), *packages)
 
 
+@pytest.mark.long
 def test_an_upgrade_stops_at_a_failing_package_and_continues(office):
     office.await_ready(but="A failed action")
     office.on("ctl1", "crm_resource", "--cleanup")
     offer(office, "ctl1")
     for node in ("ctl2", "ctl3"):
         offer(office, node, "pacemaker", "mariadb-server")
-    boot = office.boot("ctl2")
+    boots = {node: office.boot(node) for node in ("ctl2", "ctl3")}
     office.on("ctl2", "touch", "/etc/refuse-pacemaker")
     assert "ctl2: the installation has failed" in office.quorate("upgrade", "--yes", status=1).stderr
     assert office.json("backup", "list")
     office.on("ctl3", "test", "!", "-e", "/usr/share/pacemaker.updated")
     office.on("ctl2", "rm", "/etc/refuse-pacemaker")
-    offer(office, "ctl3")
-    assert "Upgraded: ctl2." in office.quorate("upgrade", "--yes", "--no-backup").stdout
-    assert office.boot("ctl2") == boot
+    offer(office, "ctl3", "dbus")
+    assert "Upgraded: ctl2, ctl3." in office.quorate("upgrade", "--yes", "--no-backup").stdout
+    assert [node for node, boot in boots.items() if office.boot(node) != boot] == ["ctl3"]
     assert "No host has updates" in office.quorate("upgrade").stdout

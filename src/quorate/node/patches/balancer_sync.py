@@ -31,7 +31,6 @@ def main() -> None:
     helper = driver._ovn_helper
     report = helper._update_status_to_octavia
     helper._update_status_to_octavia = lambda status: report(flattened(status))
-    helper._find_ovn_lbs_with_retry = helper._find_ovn_lbs  # it would wait 15 s for each missing one
     rows = helper.ovn_nbdb_api.db_list("Load_Balancer").execute(check_error=True)  # first, so that new ones stay
     known = {each.id for each in clients.get_octavia_client().load_balancers()}
     for row in rows:
