@@ -130,3 +130,12 @@ def test_only_controllers_can_log_in_to_consoles(tmp_path: Path) -> None:
     assert is_valid("compute", "sslclient")
     assert is_valid("console", "sslserver")
     assert not is_valid("console", "sslclient")
+
+
+def test_cinder_and_nova_mount_an_export_with_the_same_options() -> None:
+    store = "block-storage: {store: {nfs: {export: 'nas:/a', mount_options: hard}}}"
+    design = work_out(load((FILE % "").replace("block-storage: ", store).encode(), "cloud.yaml"))
+    found = {file.path: file for host in ("ctl1", "cmp1") for file in design.all_hosts[host].files}
+    cinder, nova = ini(text(found["/etc/cinder/cinder.conf"]))["main"], ini(text(found[compute.CONFIG]))["libvirt"]
+    assert cinder["nfs_mount_options"] == nova["nfs_mount_options"] == "hard"
+    assert "nas_mount_options" not in cinder, "it makes the mount command invalid"

@@ -167,7 +167,8 @@ def _driver(store: Store, cluster: Cluster) -> dict[str, str]:
     if store.kind == "nfs":
         host, _, path = external_stores.export(store).partition(":/")
         mount = external_stores.mount_options(store)
-        own |= {"nas_host": host, "nas_share_path": f"/{path}", "nas_mount_options": mount}
+        # The driver would pass `nas_mount_options` twice, and once without `-o`.
+        own |= {"nas_host": host, "nas_share_path": f"/{path}", "nfs_mount_options": mount}
     return {**own, "volume_driver": DRIVERS.get(store.kind, store.kind)}
 
 

@@ -151,6 +151,7 @@ def settings(host: str, cluster: Cluster) -> Settings:
         "neutron": shared["placement"],
         "libvirt": migration.settings(host, cluster)
         | _processor(node.cpu_model)
+        | _nfs(cluster)
         | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
         **key_manager.client(cluster),
         # The folder of a server that was evacuated would block its live migration to this node.
@@ -158,6 +159,11 @@ def settings(host: str, cluster: Cluster) -> Settings:
         "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},
     }
+
+
+def _nfs(cluster: Cluster) -> dict[str, str]:
+    store = cluster.services.block_storage and cluster.services.block_storage.store
+    return {"nfs_mount_options": Default(external_stores.mount_options(store))} if store and store.kind == "nfs" else {}
 
 
 def _processor(model: str | None) -> dict[str, str]:
