@@ -11,11 +11,10 @@ from typing import Any
 from quorate import node
 from quorate.errors import HostError, Refused
 from quorate.hosts import Hosts
-from quorate.hosts.turns import first_reachable
 from quorate.hosts.waiting import Patience, pause, until
 from quorate.live.effects import Effect, Kind
 from quorate.node.tasks.maintenance import REASON
-from quorate.operations import gateways, routine
+from quorate.operations import gateways, routine, tasks
 from quorate.operations.routine import Work
 from quorate.progress import Say
 from quorate.services import compute, openstack
@@ -24,7 +23,7 @@ from quorate.site import Site
 from quorate.steps.data.compute_nodes import apis
 
 HANDOVER = 1.0
-"""Seconds for which a server or router is silent when it moves."""
+"""The assumed seconds of silence when a server or router moves."""
 STALL_TIMEOUT, UP_TIMEOUT, ROUND_TIMEOUT = 1800.0, 300.0, 600.0
 INTERVAL = 3.0
 
@@ -133,7 +132,7 @@ class Hypervisor:
             "tried": tried,
             "reason": self.reason,
         }
-        host = await first_reachable(self.hosts, self.site.design.services[compute.NAME].hosts)
+        host = await tasks.any_of(self.hosts, self.site.design, compute.NAME)
         answer = await host.python(node.program("tasks/maintenance"), request, timeout=ROUND_TIMEOUT)
         if "error" in answer:
             raise HostError(answer["error"], where=self.name, todo=todo)

@@ -62,5 +62,5 @@ async def available(host: Host) -> Updates:
 
 
 async def download(host: Host) -> None:
-    """Fills apt's cache, so that the node isn't out of service meanwhile."""
+    """Downloads the packages while the host is still in service."""
     await host.run(*UPGRADE, "--download-only", under=NONINTERACTIVE, timeout=INSTALL_TIMEOUT)
