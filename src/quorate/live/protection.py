@@ -8,8 +8,12 @@ from typing import Any
 from quorate.design import evacuation
 from quorate.errors import HostError
 from quorate.hosts import Hosts
+from quorate.hosts.waiting import until
+from quorate.node.evacuation.daemon import RECOUNT
 from quorate.node.evacuation.properties import OPTED_OUT
 from quorate.node.evacuation.servers import listed
+
+RECOUNT_TIMEOUT = 120.0
 
 
 @dataclass(frozen=True)
@@ -50,6 +54,22 @@ async def look(hosts: Hosts, active: str | None) -> Protection:
         return interpret(json.loads((await (await hosts.host(active)).run("cat", evacuation.REPORT)).stdout))
     todo = f"If that lasts, `journalctl -u {evacuation.UNIT}` there shows why."
     return Protection([f"{active} has no report about the compute nodes. {todo}"])
+
+
+async def recount(hosts: Hosts, active: str | None) -> Protection:
+    """As `look`, but waits for a new survey. The regular one can be minutes old."""
+    if active:
+        host, request = await hosts.host(active), evacuation.REPORT + RECOUNT
+
+        async def is_new() -> bool:
+            await host.run("test", "!", "-e", request)
+            found = await look(hosts, active)
+            return bool(found.missing) or found.running is not None
+
+        with contextlib.suppress(HostError):  # `look` reports a program that doesn't run
+            await host.run("touch", request)
+            await until(is_new, RECOUNT_TIMEOUT)
+    return await look(hosts, active)
 
 
 def interpret(report: dict[str, Any]) -> Protection:

@@ -1,9 +1,10 @@
 """The recovery of a compute node, with a model of Nova and of the nodes. tests/lab has the real ones."""
 
+import asyncio
 import subprocess
 import sys
 import time
-from concurrent.futures import Future
+from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import UTC, datetime
 from types import SimpleNamespace
 from unittest import mock
@@ -12,6 +13,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from quorate.errors import HostError
 from quorate.live import protection
 from quorate.node.evacuation import daemon, nova, power, recovery, stages
 from quorate.node.evacuation.nova import HOST, STATE, TASK
@@ -352,6 +354,39 @@ def test_one_link_is_enough_and_dead_nodes_silence_no_others():
     if subprocess.run(["unshare", "--net", "true"]).returncode:
         pytest.skip("NOT RUN: a network namespace needs root")
     assert subprocess.check_output(["unshare", "--net", sys.executable, "-c", PINGS], text=True) == "50 2\n"
+
+
+def test_a_recount_replaces_an_old_survey(monkeypatch, tmp_path):
+    cloud, report = Cloud(), tmp_path / "report.json"
+    monkeypatch.setattr(daemon, "Nova", lambda *_: cloud)
+    monkeypatch.setattr(daemon, "UNHEALTHY", 0)
+    monkeypatch.setattr(protection.evacuation, "REPORT", str(report))
+    own = cloud.settings | {"address": "127.0.0.1", "addresses": {}, "devices": dict.fromkeys(NODES, ())}
+    program = daemon.Daemon(own, "", str(report))
+    program.pings = cloud.pings
+
+    async def run(*words):
+        done = await asyncio.to_thread(subprocess.run, words, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise HostError(done.stderr)
+        return done
+
+    def survey_while_active():
+        while own["address"]:
+            program.survey()
+
+    hosts = mock.Mock(host=mock.AsyncMock(return_value=SimpleNamespace(run=run)))
+    with ThreadPoolExecutor() as pool:
+        pool.submit(program.recover)
+        pool.submit(survey_while_active)
+        try:
+            for reasons in (["encrypted volume"], []):
+                changed = [each | {"encrypted": bool(reasons)} for each in cloud.servers()]
+                cloud.servers = mock.Mock(return_value=changed)
+                assert [*asyncio.run(protection.recount(hosts, "ctl1")).unprotected.values()] == reasons
+        finally:
+            own["address"] = ""
+            program._changed.set()
 
 
 def test_a_failed_survey_drops_the_old_count_and_asks_no_bmc(monkeypatch, capsys):

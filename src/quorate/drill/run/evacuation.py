@@ -34,7 +34,7 @@ async def require_protected(drill: Drill, target: Target, state: State) -> None:
         raise Refused(
             f"the first server is on {drill.server.host}", where=f"--on {drill.on}", todo=f"Use `--on {SERVER}`."
         )
-    found = await protection.look(drill.hosts, state.active.get(compute.NAME))
+    found = await protection.recount(drill.hosts, state.active.get(compute.NAME))
     if why := " ".join(found.missing) or found.unprotected.get(drill.server.id):
         raise Refused(f"the first server isn't protected: {why}", todo="docs/evacuation.md lists the conditions.")
 

@@ -27,6 +27,8 @@ BUSY, TICK, MOVING, UNHEALTHY, IDLE = 0.1, 0.5, 2, 5, 30
 """Seconds between two rounds."""
 SURVEY_PAUSE, SURVEY_FACTOR = 60, 10
 """The pause after a survey: at least these seconds, and this multiple of its duration."""
+RECOUNT = ".recount"
+"""A file with this suffix beside the report ends that pause. It is removed when the report has no older survey."""
 
 
 def has_address(address: str) -> bool:
@@ -64,11 +66,14 @@ class Daemon:
                 pause = MOVING if recovery.is_moving else UNHEALTHY if problems else IDLE
                 due = time.monotonic() + (0 if recovery.is_busy else pause)
                 if bool(before) != bool(problems):
-                    self._survey = None
-                    self._changed.set()
+                    self._drop_survey()
+            if is_asked := os.path.exists(self._report + RECOUNT):
+                self._drop_survey()
             with open(f"{self._report}.new", "w", encoding="utf-8") as file:
                 json.dump({"problems": problems, "servers": self._survey}, file)
             os.replace(file.name, self._report)
+            if is_asked:
+                os.unlink(self._report + RECOUNT)
             time.sleep(BUSY if recovery.is_busy else TICK)
         self._survey = None
         with contextlib.suppress(FileNotFoundError):
@@ -89,6 +94,10 @@ class Daemon:
             else:
                 self._survey = None if self._changed.is_set() else found
                 self._changed.wait(max(SURVEY_PAUSE, SURVEY_FACTOR * (time.monotonic() - began)))
+
+    def _drop_survey(self) -> None:
+        self._survey = None
+        self._changed.set()
 
     def _switch(self, name: str, action: str) -> Future[str]:
         if devices := self._settings["devices"][name]:
