@@ -22,6 +22,7 @@ backup_places      where backups are stored: a folder, an SSH server or a bucket
 interfaces         the port and the adapter that the name of an interface shows
 units              durations and sizes with their units, `30s` and `2GiB`
 defaults           fills in the defaults, and records the origin of every value
+host_defaults      the same for hosts
 facility_defaults  the same for the facility
 bmc                the same for BMCs and outlets
 provider_networks  the same for provider networks and their gateways

@@ -1,21 +1,26 @@
-"""Fills in the values that a cluster file leaves out, and records the origin of every value.
-
-The default data device is a partition with the label `quorate-data`. By setting this label, an operator permits Quorate
-to use the partition. Even then, Quorate overwrites it only if it is blank.
-"""
+"""Fills in the values that a cluster file leaves out, and records the origin of every value."""
 
 import itertools
-from collections.abc import Container, Iterable
+from collections.abc import Iterable
 from datetime import date, timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
-from typing import Any, TypeVar
+from typing import TypeVar
 
-from quorate.cluster.bmc import LAST_BMC, work_out_bmc
 from quorate.cluster.ceph import work_out_ceph
 from quorate.cluster.evacuation import SERVERS, objective, work_out_evacuation
-from quorate.cluster.facility import Need, Waiver
+from quorate.cluster.facility import Waiver
 from quorate.cluster.facility_defaults import work_out_facility
-from quorate.cluster.findings import Path, Problem
+from quorate.cluster.findings import Path
+from quorate.cluster.host_defaults import (
+    FIRST_COMPUTE_NODE,
+    host_number,
+    networks_of_controller,
+    with_servers,
+    work_out_compute_node,
+    work_out_need,
+    work_out_node,
+    work_out_settings,
+)
 from quorate.cluster.model import (
     CEPH,
     LARGEST_SIZE,
@@ -25,41 +30,32 @@ from quorate.cluster.model import (
     BlockStorage,
     Cluster,
     Compute,
-    ComputeNode,
     Database,
     Image,
-    Link,
     Messaging,
     Network,
-    Node,
     Objective,
     Services,
     SingleThreadedApi,
     Store,
     Use,
-    fronts,
 )
 from quorate.cluster.provider_networks import work_out_network
 from quorate.cluster.schema import (
     ENGINES,
-    MOST_NODES,
     WrittenApi,
     WrittenBackup,
     WrittenBlockStorage,
     WrittenCluster,
     WrittenCompute,
-    WrittenComputeNode,
     WrittenDatabase,
-    WrittenHost,
     WrittenImage,
-    WrittenLink,
     WrittenMessaging,
     WrittenNetwork,
     WrittenNetworkService,
-    WrittenNode,
     WrittenObjective,
 )
-from quorate.cluster.schema_facility import WrittenNeed, WrittenWaiver
+from quorate.cluster.schema_facility import WrittenWaiver
 from quorate.cluster.worked import Worked
 
 T = TypeVar("T")
@@ -68,10 +64,6 @@ NETWORKS = {
     "management": (IPv4Network("10.20.0.0/24"), frozenset({Use.SSH, Use.RING, Use.API})),
     "storage": (IPv4Network("10.22.0.0/24"), frozenset({Use.RING, Use.REPLICATION})),
 }
-FIRST_NODE = 11
-"""The host number of the first node on every network; the others follow."""
-FIRST_COMPUTE_NODE = 101
-"""The same for compute nodes. It is above all numbers of controllers, so a new controller doesn't change theirs."""
 TOKEN = timedelta(seconds=1)
 MEMBER_TIMEOUT = timedelta(seconds=3)
 SHORTEST_DISK_TIMEOUT = timedelta(seconds=8)
@@ -129,8 +121,8 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
     taken = {vip.ip for path, vip in virtual.items() if vip and isinstance(worked.origins.get((*path, "vip")), str)}
     controllers = {}
     for index, (host, node) in enumerate(nodes.items()):
-        linked = networks if host in hypervisors else _of_controller(host, node, networks, services)
-        controllers[host] = _node(worked, index, host, node, linked, taken)
+        linked = networks if host in hypervisors else networks_of_controller(host, node, networks, services)
+        controllers[host] = work_out_node(worked, index, host, node, linked, taken)
     numbers = itertools.count(FIRST_COMPUTE_NODE)
     cluster = Cluster(
         name=name,
@@ -145,9 +137,9 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         ceph=work_out_ceph(worked, written.ceph),
         waivers=_waivers(worked, written.waivers),
         compute_nodes={
-            name: _with_servers(worked, controllers[name], node)
+            name: with_servers(worked, controllers[name], node)
             if name in controllers
-            else _compute_node(worked, next(numbers), name, node, networks, lab_bmcs=lab_bmcs)
+            else work_out_compute_node(worked, next(numbers), name, node, networks, lab_bmcs=lab_bmcs)
             for name, node in written.compute_nodes.items()
         },
     )
@@ -159,11 +151,6 @@ def _disk_timeout(worked: Worked, written: timedelta | None, objectives: Iterabl
     permitted = min((each.downtime for each in objectives), default=LONGEST_DISK_TIMEOUT) - DISK_FAILOVER
     usual = timedelta(seconds=min(max(permitted, SHORTEST_DISK_TIMEOUT), LONGEST_DISK_TIMEOUT) // timedelta(seconds=1))
     return worked.choose(("disk_timeout",), written, usual, "as long as the shortest objective permits, 8 s to 60 s")
-
-
-def host_number(network: IPv4Network, number: int) -> IPv4Address:
-    """The n-th address of a network. If the network is too small, the address is outside, and the checks report it."""
-    return IPv4Address(min(int(network.network_address) + number, 2**32 - 1))
 
 
 def on_network(address: IPv4Address, networks: Iterable[Network]) -> IPv4Interface:
@@ -194,115 +181,10 @@ def _networks(worked: Worked, written: dict[str, WrittenNetwork] | None, *, with
             vip = worked.choose((*path, "vip"), None, host_number(cidr, FRONT_VIP), why)
         interface = IPv4Interface(f"{vip}/{cidr.prefixlen}") if vip else None
         link = worked.choose((*path, "link"), body.link, "ethernet", "the usual type")
-        gateway = _need(worked, (*path, "gateway"), body.gateway)
+        gateway = work_out_need(worked, (*path, "gateway"), body.gateway)
         given = worked.given(path, body, "fqdn", "mtu", "subnets")
         networks[name] = Network(name=name, cidr=cidr, uses=uses, vip=interface, link=link, gateway=gateway, **given)
     return networks
-
-
-def _of_controller(
-    name: str, written: WrittenHost, networks: dict[str, Network], services: Services
-) -> dict[str, Network]:
-    """The networks of a controller: all but those between compute nodes. With a provider network it needs tunnels."""
-    providers = services.network.provider_networks.values() if services.network else ()
-    needless = {Use.MIGRATION} if any(name in each.on for each in providers) else {Use.MIGRATION, Use.TUNNEL}
-    floating = [vip.ip for each in services.declared().values() if (vip := getattr(each, "vip", None))]
-    return {
-        key: each
-        for key, each in networks.items()
-        if key in written.links or not each.uses or each.uses - needless or any(ip in each.cidr for ip in floating)
-    }
-
-
-def _has_compute_nodes(network: Network, networks: Iterable[Network]) -> bool:
-    """Whether compute nodes have a link by default. They need none to the network of users, which may be small."""
-    if network.uses & {Use.SSH, Use.TUNNEL, Use.MIGRATION, Use.STORAGE}:
-        return True
-    has_room = host_number(network.cidr, FIRST_COMPUTE_NODE) in network.cidr
-    return Use.API in network.uses and has_room and network not in fronts(networks)[1:]
-
-
-def _node(
-    worked: Worked,
-    index: int,
-    name: str,
-    written: WrittenNode,
-    networks: dict[str, Network],
-    taken: Container[IPv4Address],
-) -> Node:
-    """A complete node. `taken` has the default virtual IP addresses, which the node's defaults avoid."""
-    path = ("nodes", name)
-    number = FIRST_NODE + index
-    links = {}
-    for network in networks.values():
-        free = number + MOST_NODES if host_number(network.cidr, number) in taken else number
-        links[network.name] = _link(worked, path, network, written.links.get(network.name), free)
-    why = "the partition that the operator has labelled so"
-    data = worked.choose((*path, "data"), written.data, "/dev/disk/by-partlabel/quorate-data", why)
-    bmc = work_out_bmc(worked, path, number, written.bmc)
-    return Node(name=name, links=links, bmc=bmc, data=data, **_in_facility(worked, path, written))
-
-
-def _in_facility(worked: Worked, path: Path, written: WrittenHost) -> dict[str, Any]:
-    """The written fields of a host for the dependency graph. They have no defaults."""
-    found = worked.given(path, written, "rack", "mtbf", "mttr", "cards")
-    return found | {key: _need(worked, (*path, key), getattr(written, key)) for key in ("power", "needs")}
-
-
-def _compute_node(
-    worked: Worked, number: int, name: str, written: WrittenComputeNode, networks: dict[str, Network], *, lab_bmcs: bool
-) -> ComputeNode:
-    """A complete compute node. With `lab_bmcs`, its BMC has a default address, as those of the controllers have."""
-    path, bmc = ("compute-nodes", name), None
-    if lab_bmcs and (last := LAST_BMC - (number - FIRST_COMPUTE_NODE)) > FIRST_NODE + MOST_NODES:
-        bmc = work_out_bmc(worked, path, last, written.bmc)
-    elif written.bmc.model_fields_set:
-        kind = written.bmc.kind
-        worked.need((*path, "bmc", kind or "ipmi"), kind, "", "Write the BMC's address, or remove `bmc`.")
-        bmc = work_out_bmc(worked, path, number, written.bmc)
-    links = {
-        network.name: _link(worked, path, network, written.links.get(network.name), number)
-        for network in networks.values()
-        if network.name in written.links or _has_compute_nodes(network, networks.values())
-    }
-    own = _of_hypervisor(worked, path, written) | _in_facility(worked, path, written)
-    return ComputeNode(name=name, links=links, bmc=bmc, **own)
-
-
-def _with_servers(worked: Worked, node: Node, written: WrittenComputeNode) -> ComputeNode:
-    """A controller as a compute node."""
-    path = ("compute-nodes", node.name)
-    for key in sorted(written.model_fields_set & WrittenHost.model_fields.keys()):
-        what = f"{node.name} is a controller, so `{key}` belongs under `nodes`"
-        todo = "Move this key there. If this is another host, give it another name."
-        worked.problems.append(Problem("duplicate-node", (*path, key), what, todo=todo, at_key=True))
-    hardware = {key: getattr(node, key) for key in WrittenHost.model_fields}
-    return ComputeNode(name=node.name, **hardware, **_of_hypervisor(worked, path, written))
-
-
-def _of_hypervisor(worked: Worked, path: Path, written: WrittenComputeNode) -> dict[str, Any]:
-    own = worked.given(path, written, "availability_zone", "cpu_model", "reserved_memory")
-    return own | {"settings": _settings(worked, (*path, "settings"), written.settings)}
-
-
-def _link(worked: Worked, host: Path, network: Network, written: WrittenLink | None, number: int) -> Link:
-    """A complete link. `number` is the host number of the default address."""
-    path, body = (*host, "links", network.name), written or WrittenLink()
-    why = f"host number {number} on {network.name}"
-    address = worked.choose((*path, "address"), body.address, host_number(network.cidr, number), why)
-    if body.nic is not None:
-        worked.origins[(*path, "nic")] = (*path, "nic")
-    interface = IPv4Interface(f"{address}/{network.range_of(address).prefixlen}")
-    via = _need(worked, (*path, "via"), body.via)
-    return Link(network=network.name, address=interface, nics=body.nic or (), via=via)
-
-
-def _need(worked: Worked, path: Path, written: WrittenNeed | None) -> Need | None:
-    """A dependency as written. It has no default."""
-    if written is None:
-        return None
-    worked.origins[path] = path
-    return written.need
 
 
 def _waivers(worked: Worked, written: Iterable[WrittenWaiver]) -> tuple[Waiver, ...]:
@@ -348,7 +230,7 @@ def _database(
         vip=_vip(worked, path, written.vip, DATABASE_VIP, networks),
         port=worked.choose((*path, "port"), written.port, 3306, "MySQL's own port"),
         backup=_backup(written.backup, worked, (*path, "backup")) if written.backup else None,
-        settings=_settings(worked, (*path, "settings"), written.settings),
+        settings=work_out_settings(worked, (*path, "settings"), written.settings),
     )
 
 
@@ -358,16 +240,6 @@ def _member_timeout(worked: Worked, written: timedelta | None, token: timedelta 
     if token:
         default, why = timedelta(seconds=min(5, max(1, round(token.total_seconds())))), "`token`, within 1 to 5 s"
     return worked.choose(("services", "database", "member_timeout"), written, default, why)
-
-
-def _settings(worked: Worked, path: Path, written: dict[str, Any] | None) -> dict[str, Any]:
-    """A service's own settings. They have no defaults."""
-    for key, value in (written or {}).items():
-        if isinstance(value, dict):
-            _settings(worked, (*path, key), value)
-        else:
-            worked.origins[(*path, key)] = (*path, key)
-    return written or {}
 
 
 def _backup(written: WrittenBackup, worked: Worked, path: Path) -> Backup:
@@ -406,7 +278,7 @@ def _messaging(
     engine = worked.choose((*path, "engine"), written.engine, "rabbitmq", ONLY_ONE)
     replicated_by = worked.choose((*path, "replicated_by"), written.replicated_by, "quorum", "needs no shared volume")
     port = worked.choose((*path, "port"), written.port, 5671, "AMQP's own port with TLS")
-    settings = _settings(worked, (*path, "settings"), written.settings)
+    settings = work_out_settings(worked, (*path, "settings"), written.settings)
     if replicated_by == "quorum":
         why = "the first three nodes; a majority stores every message"
         on = worked.choose((*path, "on"), written.on, tuple(nodes[:BROKERS]), why)
@@ -434,7 +306,7 @@ def _api(
 ) -> Api:
     path = ("services", name)
     engine = worked.choose((*path, "engine"), written.engine, ENGINES[name], ONLY_ONE)
-    settings = _settings(worked, (*path, "settings"), written.settings)
+    settings = work_out_settings(worked, (*path, "settings"), written.settings)
     if written.files is not None:
         worked.origins[(*path, "files")] = (*path, "files")
     store = _store(worked, path, written, has_ceph=has_ceph)

@@ -9,7 +9,7 @@ from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
 from quorate.cluster.bmc import BMC_NETWORK, default_address
-from quorate.cluster.defaults import FIRST_NODE
+from quorate.cluster.host_defaults import FIRST_NODE
 from quorate.cluster.model import Cluster
 
 MOST_BMCS = 128
