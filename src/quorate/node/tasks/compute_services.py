@@ -6,11 +6,12 @@ Nova itself refuses to delete a host with servers, or to change its zone.
 Request:
     patience: seconds to wait until the APIs answer
     authority: the path of the CA of their certificate
-    identity, compute, placement: their URLs
+    identity, compute, placement, network: their URLs
     password: the password of the user `admin`
     zones: the availability zones of hypervisors, by their names
     hosts: the names of the hypervisors to remove
     delete: whether to delete them; otherwise Nova only starts no new servers there
+    agents: the hosts whose agents to delete in Neutron
 Answer: done, a list of changes; after a failure also error, a sentence. Neither contains a password.
 """
 
@@ -69,6 +70,12 @@ def remove(cloud: Cloud, host: str, done: list[str], *, delete: bool) -> None:
         done.append(f"{host}: deleted in Placement")
 
 
+def remove_agents(cloud: Cloud, host: str) -> None:
+    """Neutron would list them as dead until its restart, even without their chassis in OVN."""
+    for agent in cloud.ask("network", "GET", f"/v2.0/agents?host={urllib.parse.quote(host)}")[1]["agents"]:
+        cloud.ask("network", "DELETE", f"/v2.0/agents/{agent['id']}")
+
+
 def main() -> None:
     """Reads the request and carries it out."""
     request = json.load(sys.stdin)
@@ -80,6 +87,8 @@ def main() -> None:
             place(cloud, zones)
         for host in request.get("hosts", ()):
             remove(cloud, host, done, delete=request["delete"])
+        for host in request.get("agents", ()):
+            remove_agents(cloud, host)
     except (Failed, OSError) as error:
         print(json.dumps({"error": str(error), "done": done}))
     else:

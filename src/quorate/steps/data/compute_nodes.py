@@ -19,8 +19,9 @@ from quorate.steps.step import Phase, View
 
 def apis(design: Design) -> dict[str, object]:
     """The part of a request that `quorate.node.shared.cloud` needs."""
+    names = design.services.keys() & {"identity", compute.NAME, placement.NAME, "network"}
     return {
-        **{name: f"https://{design.services[name].socket}" for name in ("identity", compute.NAME, placement.NAME)},
+        **{name: f"https://{design.services[name].socket}" for name in names},
         "authority": openstack.CA,
         "patience": identity.TOKEN_TIMEOUT,
     }

@@ -107,10 +107,11 @@ class Remove:
                 await marks.remove(await hosts.host(name), *done)
 
     async def _in_nova(self, hosts: Hosts, gone: Mapping[str, object], say: Say, *, delete: bool) -> None:
-        """Disables or deletes the hosts in Nova, and in Placement."""
+        """Disables or deletes the hosts in Nova, Placement and Neutron."""
         if compute.NAME not in self.design.services:
             return
-        if error := await change(self.design, self.admin, hosts, say, hosts=list(gone), delete=delete):
+        agents = [name for name in gone if delete and "network" in self.design.services and not self._is_chassis(name)]
+        if error := await change(self.design, self.admin, hosts, say, hosts=list(gone), delete=delete, agents=agents):
             raise HostError(
                 error,
                 where="Nova",
@@ -155,7 +156,7 @@ class Remove:
 def delete_chassis(cluster: str, names: tuple[str, ...]) -> tuple[str, ...]:
     """The command that removes compute nodes from OVN's southbound database, on a node with a server of it.
 
-    Neutron lists an agent for each row of `Chassis_Private`. Any server passes a change on to the leader.
+    Any server passes a change on to the leader.
     """
     words = ["ovn-sbctl", "--timeout=30", "--no-leader-only"]
     for name in names:
