@@ -107,7 +107,7 @@ def await_job(site: Site, job: str, after: float) -> None:
 
 def openstack(site: Site, *words: str) -> str:
     """Runs the stock client. Returns its answer."""
-    command = [QUORATE, "lab", "run", "--file", site.file, "--", QUORATE.with_name("openstack"), *words]
+    command = [QUORATE, "lab", "run", "--file", site.file, "--", "openstack", *words]
     done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
     assert done.returncode == 0, done.stderr
     return done.stdout.strip()

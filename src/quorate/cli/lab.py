@@ -4,6 +4,7 @@ import dataclasses
 import enum
 import json
 import os
+import sysconfig
 from pathlib import Path
 from typing import Annotated
 
@@ -176,8 +177,9 @@ def run(
     site = Site.open(file)
     site.lab.enter()
     site.lab.resolve_names()
+    path = os.pathsep.join((*os.get_exec_path(), sysconfig.get_path("scripts")))  # a client beside Quorate
     try:
-        os.execvpe(command[0], command, {**os.environ, **clouds.environment(site)})
+        os.execvpe(command[0], command, {**os.environ, "PATH": path, **clouds.environment(site)})
     except OSError as error:
         raise InputError(f"can't run this command: {error.strerror}", where=command[0]) from None
 
