@@ -29,6 +29,7 @@ def main() -> None:
     tool.logging.setup(tool.setup_conf(), "octavia")
     driver = tool.driver.OvnProviderDriver()
     helper = driver._ovn_helper
+    helper._find_ovn_lbs_with_retry = helper._find_ovn_lbs  # it would wait 30 s for each missing one
     report = helper._update_status_to_octavia
     helper._update_status_to_octavia = lambda status: report(flattened(status))
     rows = helper.ovn_nbdb_api.db_list("Load_Balancer").execute(check_error=True)  # first, so that new ones stay
