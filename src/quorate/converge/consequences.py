@@ -15,7 +15,6 @@ from quorate.proof.budget import START, STOP
 from quorate.services.blocks import watchdog
 from quorate.services.compute.hypervisor import COMPUTE
 from quorate.services.database import galera_eviction, mariadb
-from quorate.services.parts import Secret
 from quorate.steps.data.databases import CreateSchemas, sql_state
 from quorate.steps.data.identity import Register
 from quorate.steps.data.migrations import Migrate
@@ -68,8 +67,9 @@ def _known(step: Step, design: Design, view: View) -> Iterator[Effect]:
                     yield Effect(
                         service.name, Kind.SWITCH_OVER, switching.seconds(design, service), "its replica moves"
                     )
-        case CreateSchemas() if sql := sql_state(view):
-            yield from _locked_out(design, {each.secret for each in step.schemas if step.changes_password(each, sql)})
+        case CreateSchemas() if sql := sql_state(view):  # a third password replaces the oldest
+            full = (each for each in step.schemas if each.name in sql.old_passwords)
+            yield from _locked_out(design, {each.secret for each in full if step.changes_password(each, sql)})
         case Register() if sql := sql_state(view):
             changed = {each.secret for each in step.accounts if step.changes_password(each, sql, view)}
             yield from _locked_out(design, changed)
@@ -85,9 +85,7 @@ def _known(step: Step, design: Design, view: View) -> Iterator[Effect]:
 
 def _locked_out(design: Design, secrets: set[str]) -> Iterator[Effect]:
     """The services with one of these passwords in their files."""
-    files = (file for host in design.hosts.values() for file in host.files)
-    having = (file for file in files if any(isinstance(each, Secret) and each.name in secrets for each in file.content))
-    units = {unit for file in having for unit in file.restarts}
+    units = design.units_with(secrets)
     for service in design.services.values():
         if units.intersection(service.units):
             yield Effect(service.name, Kind.STOP, UNKNOWN, "its old password is rejected until it restarts")

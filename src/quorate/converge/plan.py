@@ -14,7 +14,7 @@ from quorate.operations import moving, to_galera
 from quorate.services import messaging
 from quorate.services.network import ovn
 from quorate.services.parts import Clone
-from quorate.steps.data import brokers, databases, encryption, identity, migrations
+from quorate.steps.data import brokers, databases, encryption, identity, migrations, passwords
 from quorate.steps.data.first import ChooseFirst
 from quorate.steps.data.keys import WriteKeys
 from quorate.steps.data.migrations import Migrate
@@ -104,7 +104,8 @@ def _database_steps(design: Design, secret: Callable[[str], bytes]) -> Iterator[
     if not design.schemas:
         return
     servers = design.services["database"].hosts
-    yield databases.create(design.schemas, servers, secret)
+    yield (schemas := databases.create(design.schemas, servers, secret))
+    yield from passwords.steps(schemas, design)
     accounts = tuple(schema.name for schema in design.schemas)
     yield encryption.RequireTls(accounts, servers, tuple(managed.managed(design)))
     all_migrations = migrations.steps(design.schemas, servers)

@@ -16,6 +16,7 @@ from quorate.services.parts import (
     Primitive,
     Resource,
     Schema,
+    Secret,
     ServiceDesign,
     Unit,
     Volume,
@@ -102,3 +103,9 @@ class Design:
         """By systemd unit: the services with one instance, which itself listens at the floating address."""
         units = {each.id: each.parameters.get("unit") for each in self.resources if isinstance(each, Primitive)}
         return {unit: each for each in self.services.values() if (unit := units.get(each.active_resource))}
+
+    def units_with(self, secrets: set[str]) -> set[str]:
+        """The units of controllers with one of these secrets in their files."""
+        files = (file for host in self.hosts.values() for file in host.files)
+        having = (f for f in files if any(isinstance(each, Secret) and each.name in secrets for each in f.content))
+        return {unit for file in having for unit in file.restarts}

@@ -148,6 +148,8 @@ class SqlState:
     """Databases of services that left the cluster file, asked for or not."""
     accounts: Mapping[str, tuple[str, str]] = field(default_factory=dict)
     """Plugin and password hash, by name."""
+    old_passwords: Mapping[str, tuple[str, ...]] = field(default_factory=dict, kw_only=True)
+    """The hashes of further passwords, for the accounts that have any."""
     encrypted: frozenset[str] = frozenset()
     """The accounts that require TLS."""
     grants: frozenset[tuple[str, str]] = frozenset()

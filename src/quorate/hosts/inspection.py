@@ -166,6 +166,7 @@ def _sql(found: Mapping[str, Any]) -> SqlState:
         databases=frozenset(name for (name,) in rows.get("database", ())),
         aside=frozenset(name for (name,) in rows.get("aside", ())),
         accounts={name: (plugin, hash_) for name, plugin, hash_ in rows.get("account", ())},
+        old_passwords={name: tuple(hashes) for name, hashes in rows.get("old", ()) if hashes},
         encrypted=frozenset(name for (name,) in rows.get("encrypted", ())),
         grants=frozenset((account, schema) for account, schema in rows.get("grant", ())),
         revisions={schema: frozenset(known) for schema, known in revisions.items()},

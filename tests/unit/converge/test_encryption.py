@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from ipaddress import IPv4Address
 from pathlib import Path
+from unittest import mock
 
 import pymysql
 import pytest
@@ -22,6 +23,7 @@ from quorate.node.inspection import sql as inspect_sql
 from quorate.services.database import mariadb as database
 from quorate.services.parts import Schema
 from quorate.steps import marks
+from quorate.steps.data import passwords
 from quorate.steps.data.databases import CreateSchemas
 from quorate.steps.data.encryption import ReadCertificate, RequireTls
 from quorate.steps.host.files import write
@@ -41,10 +43,10 @@ class Database:
     port: int
     authority: Authority
 
-    def log_in(self, *, encrypted: bool = True) -> pymysql.Connection:
+    def log_in(self, password: str = "right", *, encrypted: bool = True) -> pymysql.Connection:
         """As a service does. In its URL, `ssl_ca` has the same effect as here."""
         options = {"ssl": {"ca": str(self.authority.ca)}} if encrypted else {"ssl_disabled": True}
-        return pymysql.connect(host="127.0.0.1", port=self.port, user="keystone", password="right", **options)
+        return pymysql.connect(host="127.0.0.1", port=self.port, user="keystone", password=password, **options)
 
     def view(self, step: Step) -> View:
         [request] = step.requests().values()
@@ -87,6 +89,28 @@ def test_accounts_of_an_older_release_require_tls_once_all_services_use_it(runni
     running.log_in().close()
     with pytest.raises(pymysql.OperationalError, match="Access denied"):
         running.log_in(encrypted=False)
+
+
+def test_old_passwords_work_until_their_last_user_has_restarted(running: Database) -> None:
+    for password in (b"first", b"second", b"third", b"second"):
+        create = CreateSchemas(SCHEMAS, {"keystone": password}, ("ctl1",), "")
+        do(passwords.AddPasswords(create), running, running.view(create))
+        assert password == b"first" or not create.differs(running.view(create))
+        do(create, running, running.view(create))
+    user = mock.Mock(unit="volume.service", postponed=lambda _: {}, outage_hosts=lambda _: ["ctl1"])
+    remove, view = passwords.RemovePasswords(create, {"keystone": (user,)}), running.view(create)
+    do(remove, running, view)
+    assert "until volume.service has restarted" in passwords.notices([remove], view)[0]
+    for password in ("second", "third"):
+        running.log_in(password).close()
+    user.outage_hosts = lambda _: []
+    assert remove.differs(view)
+    do(remove, running, view)
+    assert not remove.differs(running.view(create))
+    running.log_in("second").close()
+    for password in ("first", "third", ""):
+        with pytest.raises(pymysql.OperationalError, match="Access denied"):
+            running.log_in(password)
 
 
 def test_a_renewed_certificate_is_used_without_a_restart(running: Database) -> None:

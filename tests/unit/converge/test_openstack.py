@@ -327,11 +327,13 @@ def test_a_volume_of_images_that_is_mounted_nowhere(elsewhere: str, count: int) 
     assert image.MOUNT in plan.requests(CLUSTER, STEPS)["ctl1"].mountpoints
 
 
-def test_a_new_password_is_announced_as_an_outage() -> None:
+def test_a_rejected_password_is_announced_as_an_outage() -> None:
     def stopped(*views):
         found = [(each.step, view) for view in views for each in plan.differing(STEPS, view)]
         effects = (each for step, view in found for each in asyncio.run(consequences.of_step(step, DESIGN, view, None)))
         return [each.service for each in effects if each.kind == "stop"]
 
-    assert stopped(with_sql(accounts={"keystone": (PLUGIN, password_hash(b"other"))})) == ["identity"]
+    other = {"keystone": (PLUGIN, password_hash(b"other"))}
+    assert stopped(with_sql(accounts=other)) == []
+    assert stopped(with_sql(accounts=other, old_passwords={"keystone": (password_hash(b"oldest"),)})) == ["identity"]
     assert stopped(*(with_logins(host, glance=False) for host in DESIGN.hosts)) == ["image"]

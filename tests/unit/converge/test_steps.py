@@ -34,7 +34,7 @@ def test_a_new_cluster_is_built_in_a_safe_order() -> None:
     of_api_services = {Phase.SCHEMAS, Phase.MIGRATIONS, Phase.IDENTITY, Phase.CATALOGUE, Phase.SERVICES, Phase.RESTARTS}
     of_api_services.add(Phase.ENCRYPTION)
     of_changes = {Phase.PYTHON, Phase.AGENTS, Phase.MOVE, Phase.ADDRESSES, Phase.SYNCHRONISATION, Phase.ACCOUNTS}
-    of_changes.add(Phase.LEFTOVERS)
+    of_changes |= {Phase.LEFTOVERS, Phase.PASSWORDS, Phase.OLD_PASSWORDS}
     of_sites = {Phase.COMPUTE_NODES, Phase.STORES, Phase.NETWORKS}
     assert set(phases) == set(Phase) - of_changes - of_api_services - of_sites
     on_ctl1 = [each.step.title for each in planned if each.step.host == "ctl1" and each.step.phase is Phase.VOLUMES]

@@ -48,6 +48,8 @@ def queries(
         f"'aside', SCHEMA_NAME) FROM information_schema.SCHEMATA WHERE SCHEMA_COMMENT = '{ASIDE}'",
         "'account', User, JSON_VALUE(Priv, '$.plugin'), JSON_VALUE(Priv, '$.authentication_string'))"
         f" FROM mysql.global_priv WHERE Host = '%' AND User IN ({names})",
+        "'old', User, JSON_EXTRACT(Priv, '$.auth_or[*].authentication_string'))"
+        f" FROM mysql.global_priv WHERE Host = '%' AND User IN ({names})",
         "'encrypted', User) FROM mysql.global_priv"
         f" WHERE Host = '%' AND User IN ({names}) AND JSON_VALUE(Priv, '$.ssl_type') > 0",
         f"'grant', User, REPLACE(Db, '\\\\', '')) FROM mysql.db WHERE Host = '%' AND User IN ({names}) AND {granted}",

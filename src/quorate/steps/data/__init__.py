@@ -1,6 +1,7 @@
 """Steps for the content of the database, the brokers and Identity.
 
 databases   databases, their accounts, and settings of the running server
+passwords   the change of their passwords, without a rejected login
 encryption  TLS between the services and their database
 migrations  tables of the installed release, and Nova's cells
 identity    Identity's first content, service accounts and the catalogue

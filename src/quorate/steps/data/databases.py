@@ -34,6 +34,7 @@ IDENTITY = "keystone"
 HYPERVISORS = frozenset({"nova", "nova_api"})
 """Nova's schemas with its services and servers, and with the list of hosts."""
 PLUGIN = "mysql_native_password"
+OTHER_PASSWORD = "has an account with a different password"  # noqa: S105
 POOL, MEMORY = "innodb_buffer_pool_size", "/proc/meminfo"
 LARGEST_SHARE = 0.8
 """The share of a host's memory that the buffer pool may have."""
@@ -244,25 +245,32 @@ class CreateSchemas:
         if schema.name not in sql.accounts:
             return "has no account"
         if self.changes_password(schema, sql):
-            return "has an account with a different password"
+            return OTHER_PASSWORD
         return None if (schema.name, schema.name) in sql.grants else "can't be used by its account"
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Creates what is missing. The statements don't change what is right."""
         host = await wait_for_server(hosts, self.candidates, say)
-        encrypted = not lacks_certificate(view)
-        statements = [line for schema in self.schemas for line in self.statements(schema, encrypted=encrypted)]
-        returned = sql.aside if (sql := sql_state(view)) else frozenset()
+        sql, encrypted = sql_state(view), not lacks_certificate(view)
+        statements = [line for schema in self.schemas for line in self.statements(schema, sql, encrypted=encrypted)]
+        returned = sql.aside if sql else frozenset()
         statements += [f"ALTER DATABASE `{each.name}` COMMENT = ''" for each in self.schemas if each.name in returned]
         await host.run(*CLIENT, input="".join(f"{line};\n" for line in statements))
 
-    def statements(self, schema: Schema, *, encrypted: bool = True) -> Iterator[str]:
+    def identified(self, schema: Schema, keep: SqlState | None = None) -> str:
+        """An account with its password in SQL. With `keep`, the previous one stays valid. PyMySQL tries no third."""
+        name, new = schema.name, password_hash(self.passwords[schema.name])
+        present = (keep.accounts[name][1], *keep.old_passwords.get(name, ())) if keep and name in keep.accounts else ()
+        old = [each for each in present if each != new and re.fullmatch(r"\*[0-9A-F]{40}", each or "")]
+        return f"'{name}'@'%' IDENTIFIED VIA " + " OR ".join(f"{PLUGIN} USING '{each}'" for each in (new, *old[:1]))
+
+    def statements(self, schema: Schema, sql: SqlState | None = None, *, encrypted: bool = True) -> Iterator[str]:
         """The SQL statements for one schema. New accounts require TLS, if the server has a certificate (`encrypted`).
         For others see `encryption`.
         """
         name = schema.name
         yield create_database(name)
-        identified = f"'{name}'@'%' IDENTIFIED VIA {PLUGIN} USING '{password_hash(self.passwords[name])}'"
+        identified = self.identified(schema, sql)
         yield f"CREATE USER IF NOT EXISTS {identified}{' REQUIRE SSL' if encrypted else ''}"
         yield f"ALTER USER {identified}"
         # In GRANT, an underscore matches any character.

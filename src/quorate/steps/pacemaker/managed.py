@@ -55,8 +55,7 @@ class Managed:
     def outage_hosts(self, view: View) -> list[str]:
         """The outdated hosts on which a restart would be an outage, because no other instance can take over.
 
-        An instance whose file with passwords has changed isn't among them. Its old password is rejected, so it can't
-        serve requests anyway.
+        An instance whose file with passwords has changed isn't among them. Identity may reject its old password.
         """
         if not self.is_cloned:
             unreachable = self.unreachable_on(view)

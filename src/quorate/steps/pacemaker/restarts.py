@@ -90,8 +90,8 @@ class ReloadManaged:
 class RestartManaged:
     """Restarts the instances of a clone, one at a time.
 
-    Identity restarts first: with an outdated password of its database it can't answer, and the passwords of the other
-    services are set through it. The others restart when their accounts have the new passwords.
+    Identity restarts first: the passwords of the other services are set through it. The others restart when
+    their accounts have the new passwords.
     """
 
     managed: Managed
