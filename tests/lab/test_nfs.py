@@ -66,6 +66,8 @@ def nas(tmp_path_factory):
         (example := tmp_path_factory.mktemp("nas") / "example.yaml").write_text(CLUSTER)
         sites = lab(example.with_name("lab.yaml"), example)
     for site in sites:
+        for node in ("ctl2", "ctl3"):  # Ganesha before 9.11 rejects these requests of Linux 6.19 (its issue 1385)
+            site.on(node, "sh", "-c", "echo options nfsv4 directory_delegations=N >/etc/modprobe.d/nas.conf; sync")
         with serving(site):
             site.quorate("apply", timeout=2400)
             yield site
