@@ -10,6 +10,7 @@ membership the program that acts when a node is lost
 evacuation the recovery of servers from dead compute nodes
 monitoring the exporter for Prometheus
 paths      what each host needs of its networks: their MTU, and names
+logs       the rotation of log files
 purge      the daily removal of deleted rows
 unattended keeps automatic updates away from the services
 cib        Pacemaker's configuration (CIB): generates it, and merges it into that of a running cluster
@@ -17,7 +18,7 @@ successors own resource agents that replace others in clusters of earlier releas
 """
 
 from quorate.cluster.model import Cluster
-from quorate.design import purge, unattended
+from quorate.design import logs, purge, unattended
 from quorate.design.evacuation import compute_devices, recovery
 from quorate.design.fencing import devices, fencing
 from quorate.design.firewall import firewall
@@ -44,7 +45,7 @@ def work_out(cluster: Cluster) -> Design:
     whole = join([whole, exporters(cluster, whole, fence_devices)])
     whole = join([whole, orders, firewall(cluster, whole.listeners)])
     on_controllers = hypervisor.on_controllers(cluster)
-    whole = join([whole, purge.schedule(cluster), unattended.guard(whole, on_controllers)])
+    whole = join([whole, purge.schedule(cluster), unattended.guard(whole, on_controllers), logs.rotation(cluster)])
     return Design(
         cluster=cluster.name,
         hosts={name: _host(name, whole, cluster) for name in cluster.nodes},
