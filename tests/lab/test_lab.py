@@ -60,7 +60,9 @@ def test_a_session_ends_when_its_machine_loses_power(bare_site: Site) -> None:
     bare_site.quorate("lab", "up", "--bare")
 
 
-@pytest.mark.parametrize("phase", ["Kernel", "Networks and disks", "Booting 3 machines"])
+@pytest.mark.parametrize(
+    "phase", ["Kernel", "Networks and disks", pytest.param("Booting 3 machines", marks=pytest.mark.long)]
+)
 def test_interrupted_anywhere_it_leaves_no_process_and_a_second_run_repairs(
     bare_site: Site, other: Site, phase: str
 ) -> None:

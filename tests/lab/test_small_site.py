@@ -144,6 +144,7 @@ def test_both_addresses_fail_over(small: Site) -> None:
     assert actions(small, FIRST) == ["on"], "through Redfish; it was off already"
 
 
+@pytest.mark.long
 def test_outlets_fence_a_node_that_has_lost_its_power_with_its_bmc(small: Site) -> None:
     assert f"fence-{SECOND}.b on " in small.await_ready()["fencing"][SECOND]
     machines = Lab(small.state / "lab")

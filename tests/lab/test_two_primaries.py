@@ -10,6 +10,7 @@ import pytest
 from .conftest import Site, await_that
 
 
+@pytest.mark.long
 def test_a_standby_cut_off_from_its_primary_cannot_be_promoted(site: Site) -> None:
     """Only the replication link is down. Both nodes are members."""
     active, standby = site.pair()
