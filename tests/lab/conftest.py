@@ -5,6 +5,7 @@ with all packages. `reference` is examples/cloud-ceph.yaml with Barbican, in con
 a time, as two would compete for the processors.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -29,7 +30,7 @@ ORDER = """
     interrupted_apply lab twin apply links slow_probe two_primaries power_loss must_fail production recover backup
     drills galera move_to_galera total_loss openstack planned_work wires converging volumes kernel_cloud
     first_server stock_client takeover ceph_cloud key_manager ceph_cloud_faults ceph_cloud_programs ceph_restore
-    evacuation upgrade ceph_to_local_disks
+    evacuation changes upgrade ceph_to_local_disks
 """
 """Files with the same lab follow each other, and those that change it for good come last. Others run at the end."""
 
@@ -205,6 +206,15 @@ def reference(request: pytest.FixtureRequest) -> Site:
 def any_cloud(request: pytest.FixtureRequest) -> Site:
     """For tests that need no kernel. CI has time for one of the two labs."""
     return request.getfixturevalue(request.param)
+
+
+@contextlib.contextmanager
+def running(*words):
+    with subprocess.Popen([QUORATE, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
 
 
 def await_that(condition: Callable[[], bool], what: str, limit: float = 180) -> None:

@@ -132,7 +132,8 @@ def _files(host: str, network: NetworkService, cluster: Cluster) -> Iterable[Fil
 def _certificates(host: str, network: NetworkService) -> Iterable[File]:
     group = "neutron" if host in network.on else "root"
     yield File(CA, (Secret("tls-ca"),))
-    yield File(CERTIFICATE, (Secret(SECRET),), mode=0o640, group=group, restarts=(CENTRAL, "neutron-api.service"))
+    # OVN's programs read a renewed one by themselves.
+    yield File(CERTIFICATE, (Secret(SECRET),), mode=0o640, group=group, restarts=("neutron-api.service",))
 
 
 def _drop_in(unit: str) -> str:

@@ -15,7 +15,7 @@ from quorate.hosts.pacemaker import STATUS_AND_CIB
 from quorate.progress import Say
 from quorate.services.database.mariadb import UNIT
 from quorate.steps import marks
-from quorate.steps.data.databases import CLIENT, sql_state, wait_for_server
+from quorate.steps.data.databases import CLIENT, sql_state, sql_states, wait_for_server
 from quorate.steps.host.files import CERTIFICATE_VARIABLE, lacks_certificate
 from quorate.steps.pacemaker.managed import Managed
 from quorate.steps.step import Phase, View
@@ -44,9 +44,9 @@ class ReadCertificate:
         return [host for host in self.candidates if marks.unread_files(UNIT) in view[host].pending]
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
-        """Runs FLUSH SSL where the server runs. Elsewhere it reads the file when it starts."""
-        server = await wait_for_server(hosts, self.candidates, say)
-        await server.run(*CLIENT, "--execute=FLUSH SSL")
+        """Runs FLUSH SSL on each server, as Galera doesn't replicate it. Others read the file when they start."""
+        for name in {(await wait_for_server(hosts, self.candidates, say)).name, *sql_states(view)}:
+            await (await hosts.host(name)).run(*CLIENT, "--execute=FLUSH SSL")
         for name in self._marked(view):
             await marks.remove(await hosts.host(name), marks.unread_files(UNIT))
 
