@@ -270,7 +270,8 @@ defaults
     timeout client {limit}s
     timeout server {limit}s
     timeout http-request 10s
-    timeout http-keep-alive 10s
+    # A request fails if it is sent just as its idle connection ends. Many clients pause for whole seconds.
+    timeout http-keep-alive 10700ms
     # A service's threads may all be waiting for the database.
     timeout queue {limit // 2}s
     timeout check {stretched(2, cluster, 10)}s
