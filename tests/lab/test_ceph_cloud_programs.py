@@ -1,13 +1,15 @@
 """The programs of the reference cloud: what each does, and what follows when one fails."""
 
 import json
+import time
 from pathlib import Path
 
 import pytest
 
 from quorate.drill.server.first import HOST
+from quorate.services.blocks import ceph
 
-from .conftest import Site
+from .conftest import Site, await_that
 from .test_ceph_cloud import first
 from .test_kernel_cloud import OPTIONS
 from .test_stock_client import assert_clients_continue
@@ -88,3 +90,17 @@ def test_only_a_compute_node_without_servers_can_be_removed(reference: Site) -> 
     assert "nova.conf" not in reference.on(idle, "ls", "/etc/nova").split()
     reference.quorate("apply")
     assert idle in openstack(reference, "hypervisor", "list")
+
+
+def test_backups_of_volumes_work_if_their_store_starts_later(reference: Site) -> None:
+    node = reference.on("ctl1", "crm_resource", "--locate", "--quiet", "--resource=block-storage-volume").strip()
+    file, log = ceph.configuration("backups"), ("journalctl", "--unit=cinder-backup", f"--since=@{time.time():.0f}")
+    reports = "SELECT report_count FROM cinder.services WHERE `binary` = 'cinder-backup'"
+    reference.on(node, "mv", file, f"{file}.away")
+    try:
+        reference.on(node, "systemctl", "restart", "cinder-backup")
+        await_that(lambda: "isn't usable yet" in reference.on(node, *log), "a failed attempt")
+        before = reference.sql(node, reports)
+    finally:
+        reference.on(node, "mv", f"{file}.away", file)
+    await_that(lambda: reference.sql(node, reports) != before, "a report of the service")

@@ -24,6 +24,7 @@ network_api         Neutron's API, loaded once for all its processes
 network_workers     Neutron's other programs, loaded once for all of them
 guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver
 ovn_sync            makes OVN's database equal to Neutron's after a restore
+volume_backups      cinder-backup, which keeps trying to set up its store
 balancer_api        Octavia's API, with one driver per process
 balancer_agent      Octavia's driver agent, which ends with any of its processes
 balancer_sync       makes OVN's load balancers equal to Octavia's

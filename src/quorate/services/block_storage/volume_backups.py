@@ -9,15 +9,17 @@ It attaches a volume as a compute node does, with the store `drbd` over iSCSI.
 from quorate.cluster.model import Cluster, Store
 from quorate.services.block_storage import initiator
 from quorate.services.blocks import ceph, external_stores
+from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.openstack.programs import Program
 from quorate.services.parts import Part
 
+ENTRY = "/usr/lib/quorate/cinder-backup"
 PROGRAM = Program(
     "backup",
     "cinder-backup.service",
     "cinder-backup",
-    command=("/usr/bin/cinder-backup",),
+    command=(ENTRY,),
     privileged=True,
     beside="volume",
 )
@@ -33,13 +35,14 @@ PART_BYTES = 16 << 20
 
 
 def clients(store: Store, on: tuple[str, ...], cluster: Cluster) -> Part:
-    """The clients of the store and of the volumes."""
+    """The program, and the clients of the store and of the volumes."""
     is_ceph = "backups" in cluster.ceph_uses
     packages, units = ((initiator.PACKAGE,), initiator.UNITS) if initiator.is_needed(cluster) else ((), ())
+    of_ceph = ceph.files("backups", "cinder", (PROGRAM.unit,), cluster) if is_ceph else ()
     return Part(
         packages=dict.fromkeys(on, (*packages, *external_stores.CLIENTS.get(store.kind, ()))),
         units=dict.fromkeys(on, (*units, *(external_stores.PORT_MAPPER if store.kind == "nfs" else ()))),
-        files=dict.fromkeys(on, ceph.files("backups", "cinder", (PROGRAM.unit,), cluster) if is_ceph else ()),
+        files=dict.fromkeys(on, (launcher(ENTRY, "patches/volume_backups", restarts=(PROGRAM.unit,)), *of_ceph)),
     )
 
 
