@@ -12,6 +12,7 @@ from lxml import etree
 
 from quorate.cluster.loading import load
 from quorate.credentials.secrets import Secrets, new_ceph_key
+from quorate.design import purge
 from quorate.drill.probes.block_storage import BLOCKS
 from quorate.drill.server.first import HOST
 from quorate.services.blocks import ceph
@@ -93,6 +94,7 @@ def test_unreachable_monitors_are_named_before_any_change(reference: Site) -> No
     assert not reference.json("plan")
 
 
+@pytest.mark.long
 def test_a_store_with_data_stays(reference: Site) -> None:
     with changed(reference, "  image:\n", "  image: {store: {swift: {swift_store_container: images}}}\n"):
         assert "the store would change from Ceph, but it has images" in reference.quorate("apply", status=1).stderr
@@ -190,6 +192,8 @@ def test_old_deleted_rows_are_purged(reference: Site) -> None:
     with changed(reference, "services:\n", "purge_after: 30d\nservices:\n"):
         reference.quorate("apply")
         assert "02:00" in reference.on(node, "systemctl", "list-timers", "quorate-purge.timer")
+        reference.on(node, "sh", "-c", "chmod -x $0; ! systemctl start quorate-purge && chmod +x $0", purge.PROGRAM)
+        assert f"quorate-purge.service on {node} has failed" in reference.quorate("status", status=None).stdout
         for _ in ("with old rows", "without"):
             reference.on(node, "systemctl", "start", "quorate-purge")
     for table, (key, _) in tables.items():

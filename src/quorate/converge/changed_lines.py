@@ -4,7 +4,6 @@ A host's file may have a secret that the state folder no longer has. So in a fil
 is known to be harmless is shown: sections, names of options, new values without secrets, and old numbers and booleans.
 """
 
-import contextlib
 import difflib
 import re
 import stat
@@ -42,12 +41,16 @@ async def read(
 
     async def one(name: str) -> None:
         contents = {file.path: file.content for file in designs[name].files}
-        with contextlib.suppress(HostError):
+        try:
             for path, old in (await inspect_host(hosts, name, Request(texts=frozenset(due[name])))).texts.items():
                 step, present = due[name][path], view[name].files[path]
                 secrets = [each.spell(secret(each.name)) for each in contents.get(path, ()) if isinstance(each, Secret)]
                 is_public = bool(present and present.mode & step.mode & stat.S_IROTH)
                 found[name, step.title] = compare(old, step.wanted(view), secrets, is_public=is_public)
+        except HostError as error:
+            found.update(
+                {(name, each.title): [f"  its lines can't be read: {error.what}"] for each in due[name].values()}
+            )
 
     await in_turns(hosts, due, one)
     return found

@@ -1,4 +1,4 @@
-"""Warnings about file systems that fill up, and certificates that expire. The hosts' own copies count."""
+"""Warnings about file systems that fill up, failed purges, and the hosts' certificates that expire."""
 
 import asyncio
 import contextlib
@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate import node
 from quorate.credentials.authority import RENEWAL
-from quorate.design import monitoring
+from quorate.design import monitoring, purge
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts
@@ -27,6 +27,7 @@ async def look(hosts: Hosts, design: Design, names: Collection[str]) -> list[str
         with contextlib.suppress(HostError, TimeoutError):
             async with asyncio.timeout(ANSWER_TIMEOUT):
                 request = monitoring.reserves(designs[name].files, design.volumes)
+                request["jobs"] = [purge.SERVICE for each in designs[name].units if each.name == purge.UNIT]
                 return await (await hosts.host(name)).python(node.program("inspection/reserves"), request)
 
     answers = zip(names, await in_turns(hosts, names, read), strict=True)
@@ -34,8 +35,10 @@ async def look(hosts: Hosts, design: Design, names: Collection[str]) -> list[str
 
 
 def warnings(answers: Mapping[str, Any], now: float) -> Iterator[str]:
-    """One sentence for each file system, and one for all certificates. Pure."""
+    """One sentence for each file system and job, and one for all certificates. Pure."""
     for name, answer in answers.items():
+        for job in answer.get("failed", ()):
+            yield f"The last run of {job} on {name} has failed. `journalctl -u {job}` there shows why."
         for point, (used, available) in answer["space"].items():
             if used > FULL * (used + available):
                 yield (

@@ -1,6 +1,7 @@
 """What runs out by itself: space in file systems, and the validity of certificates.
 
-Request on stdin, in JSON: `folders` and `certificates`, lists of paths. Missing ones are left out.
+Request on stdin, in JSON: `folders` and `certificates`, lists of paths. Missing ones are left out. `jobs` has the
+units that free space.
 """
 
 import binascii
@@ -9,6 +10,7 @@ import contextlib
 import json
 import os
 import re
+import subprocess
 import sys
 
 from quorate.node.inspection.files import read
@@ -46,4 +48,6 @@ def expiries(paths: list[str]) -> dict[str, int]:
 
 if __name__ == "__main__":
     request = json.load(sys.stdin)
-    json.dump({"space": space(request["folders"]), "expiries": expiries(request["certificates"])}, sys.stdout)
+    answer = {"space": space(request["folders"]), "expiries": expiries(request["certificates"])}
+    failed = [each for each in request["jobs"] if not subprocess.call(["systemctl", "is-failed", "--quiet", each])]
+    json.dump({**answer, "failed": failed}, sys.stdout)
