@@ -19,10 +19,14 @@ def run(*words, **options):
 
 
 def build(name, root):
-    control = re.sub(r"(?m)^(Status|Conffiles|Config-Version):.*\n( .*\n)*", "", run("dpkg", "--status", name))
+    control = re.sub(r"(?m)^(Status|Conffiles|Config-Version|Provides):.*\n( .*\n)*", "", run("dpkg", "--status", name))
     control = re.sub(r"(?m)^Version: .*", r"\g<0>+1", control)
-    paths = [each for each in run("dpkg", "--listfiles", name).splitlines() if Path(each).is_file()]
-    run("cp", "--archive", "--parents", *paths, root)
+    provided = run("dpkg-query", "--show", "--showformat=${Package} (= ${Version}), ${Provides}", name).strip(", ")
+    control += f"Provides: {provided}\n"  # for packages that depend on the exact version
+    paths = [*map(Path, run("dpkg", "--listfiles", name).splitlines())]
+    run("cp", "--archive", "--parents", *filter(Path.is_file, paths), root)
+    for folder in filter(Path.is_dir, paths):
+        (root / folder.relative_to("/")).mkdir(parents=True, exist_ok=True)
     (root / "usr/share").mkdir(parents=True, exist_ok=True)
     (root / f"usr/share/{name}.updated").touch()
     (scripts := root / "DEBIAN").mkdir()

@@ -1,21 +1,19 @@
 """Routine work and monitoring, while a client writes."""
 
-import contextlib
 import json
 import re
 import shutil
-import subprocess
 from pathlib import Path
 
 import httpx
 import pytest
 
-from tests.programs import need
+from quorate.operations.upgrading import RETURNING
+from quorate.steps import marks
 
-from .conftest import QUORATE, Site, await_that, lab
+from .conftest import Site, await_that, lab, running
+from .prometheus import alerts, prometheus
 from .writing import create_table, rows, writing
-
-GET = "import sys, httpx; print(httpx.get(sys.argv[1], params={'query': sys.argv[2]}, trust_env=False).text)"
 
 
 @pytest.fixture(scope="module", params=["galera", pytest.param("drbd", marks=pytest.mark.long)])
@@ -27,15 +25,6 @@ def office(request, tmp_path_factory):
     for site in lab(example.with_name("office.yaml"), example, "--nodes", nodes, "--boot-delay=5"):
         site.quorate("apply")
         yield site
-
-
-@contextlib.contextmanager
-def running(*words):
-    with subprocess.Popen([QUORATE, *words], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
-        try:
-            yield process
-        finally:
-            process.terminate()
 
 
 def active(site):
@@ -103,41 +92,34 @@ def test_logs_follow_a_request_across_hosts(office):
 
 
 def test_prometheus_and_the_page_show_a_lost_node(office, tmp_path):
-    need("prometheus")
-    office.quorate("monitoring", str(tmp_path))
-    options = (f"--config.file={tmp_path}/prometheus.yml", f"--storage.tsdb.path={tmp_path}/data")
-
-    def query(text):
-        done = subprocess.run(
-            office.python("-c", GET, "http://127.0.0.1:9090/api/v1/query", text), capture_output=True, check=False
-        )
-        return [each["metric"] for each in json.loads(done.stdout)["data"]["result"]] if done.stdout[:1] == b"{" else []
-
-    def alerts(state):  # a container has the disk of this machine
-        found = query(f'ALERTS{{alertstate=~"{state}", alertname!="QuorateFilesystemFills"}}')
-        return [(each["alertname"], each.get("member")) for each in found]
-
     with (
-        running(
-            "lab", "run", "--file", office.file, "--", "prometheus", *options, "--web.listen-address=127.0.0.1:9090"
-        ),
+        prometheus(office, tmp_path) as query,
         running("serve", "--port=0", "--file", office.file) as serving,
         httpx.Client(base_url=serving.stdout.readline().split()[1], trust_env=False) as browser,
     ):
         await_that(lambda: query("quorate:survives_failure == 1"), "a healthy cluster")
-        assert alerts(".*") == []
+        assert alerts(query, ".*") == []
         for panel in json.loads((tmp_path / "dashboard.json").read_text())["panels"]:
             text = panel["targets"][0]["expr"].replace("$cluster", "office")
             if not re.search("backup|haproxy", text):
                 assert query(text), text
         await_that(lambda: re.search("Healthy.*database:", browser.get("/").text, re.S), "a prediction")
         office.quorate("lab", "fail", "ctl3")
-        await_that(lambda: alerts("firing") == [("QuorateNodeLost", "ctl3")], "one alert")
+        await_that(lambda: alerts(query, "firing") == [("QuorateNodeLost", "ctl3")], "one alert")
         await_that(lambda: re.search("Not ready.*lost contact with ctl3", browser.get("/").text, re.S), "the event")
 
 
 def offer(site, node, *packages):
     site.on(node, "python3", "-c", Path(__file__).with_name("repack.py").read_text(), *packages)
+
+
+def upgrade_until(site, node, condition, *options):
+    """Kills the command when a shell command succeeds on a node with new packages."""
+    runs = ("sh", "-c", f"test -e /usr/share/dbus.updated && {condition} && echo NOW")
+    with running("upgrade", "--yes", *options, "--file", site.file) as killed:
+        await_that(lambda: killed.poll() or "NOW" in site.on(node, *runs, check=False), condition, 1200)
+        assert killed.poll() is None
+        killed.kill()
 
 
 @pytest.mark.long
@@ -154,6 +136,9 @@ def test_an_upgrade_stops_at_a_failing_package_and_continues(office):
     office.on("ctl3", "test", "!", "-e", "/usr/share/pacemaker.updated")
     office.on("ctl2", "rm", "/etc/refuse-pacemaker")
     offer(office, "ctl3", "dbus")
-    assert "Upgraded: ctl2, ctl3." in office.quorate("upgrade", "--yes", "--no-backup").stdout
+    upgrade_until(office, "ctl3", f"test -e {marks.FOLDER}/{RETURNING}", "--no-backup")
+    resumed = office.quorate("upgrade", "--yes", "--no-backup")
+    assert "Upgraded: ctl3." in resumed.stdout
+    assert "installing" not in resumed.stderr
     assert [node for node, boot in boots.items() if office.boot(node) != boot] == ["ctl3"]
     assert "No host has updates" in office.quorate("upgrade").stdout

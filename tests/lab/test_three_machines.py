@@ -52,20 +52,21 @@ def balancer(site):
 @contextlib.contextmanager
 def answering(site, address, limit):
     """Asks five times a second. Each request has its own thread, so a lost packet doesn't extend the silence."""
-    times, ended = [time.monotonic()], threading.Event()
+    times, ended = [time.time()], threading.Event()
 
     def ask():
         while not ended.wait(0.2):
-            threading.Thread(target=lambda: _get(site, address) and times.append(time.monotonic())).start()
+            threading.Thread(target=lambda: _get(site, address) and times.append(time.time())).start()
 
     threading.Thread(target=ask).start()
     try:
         yield
     finally:
         ended.set()
-    silence = max(b - a for a, b in itertools.pairwise(sorted([*times, time.monotonic()])))
-    print(f"Longest silence of {address}: {silence:.1f} s")
-    assert silence < limit
+        gaps = sorted(((b - a, a) for a, b in itertools.pairwise(sorted([*times, time.time()]))), reverse=True)
+        for seconds, since in gaps[:5]:
+            print(f"Silence of {address}: {seconds:.1f} s from {time.ctime(since)}")
+    assert gaps[0][0] < limit
 
 
 def gateway(site):

@@ -22,8 +22,8 @@ from quorate.services.compute.hypervisor import COMPUTE
 from quorate.site import Site
 from quorate.steps.data.compute_nodes import apis
 
-HANDOVER = 1.0
-"""The assumed seconds of silence when a server or router moves."""
+HANDOVER = 3.0
+"""The seconds of silence when a server or router moves in the lab."""
 STALL_TIMEOUT, UP_TIMEOUT, ROUND_TIMEOUT = 1800.0, 300.0, 600.0
 INTERVAL = 3.0
 

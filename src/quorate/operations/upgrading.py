@@ -1,11 +1,13 @@
 """The upgrade of a host's packages: free it, install them, restart it, and give it its roles back.
 
-Marks on the host say that it has begun, and which boot must end. Each step is idempotent, so a repeated run takes all.
+Marks on the host say that it has begun, which boot must end, and that only its return is left. Each step is idempotent.
 """
 
-import contextlib
+import json
 from dataclasses import dataclass
 
+from quorate import node
+from quorate.design.model import HostDesign
 from quorate.errors import HostError
 from quorate.hosts import CommandFailed, Host, Hosts
 from quorate.hosts.pacemaker import DAEMONS
@@ -19,8 +21,9 @@ from quorate.services.network.chassis import SWITCH
 from quorate.site import Site
 from quorate.steps import locks, marks
 from quorate.steps.host.packages import INSTALL_TIMEOUT, NONINTERACTIVE
+from quorate.steps.host.units import WITHOUT_SYSV
 
-BEGUN, REBOOT = "upgrade", "upgrade-reboot:"
+BEGUN, REBOOT, RETURNING = "upgrade", "upgrade-reboot:", "upgrade-returning"
 REASON = f"{maintenance.REASON}: upgrade"
 REQUIRED = "/run/reboot-required"
 LOG = "/var/log/quorate-upgrade.log"
@@ -75,13 +78,24 @@ async def _examine(host: Host) -> Candidate:
 
 async def upgrade(site: Site, hosts: Hosts, name: str, say: Say) -> None:
     """Raises Refused or HostError. The host then stays out of service."""
+    host = await hosts.host(name)
+    if not await _exists(host, f"{marks.FOLDER}/{RETURNING}") or (await updates.available(host)).versions:
+        await _renew(site, hosts, name, say)
+        await marks.make(await hosts.host(name), RETURNING)
+    await (await draining.end_maintenance(site, hosts, name, REASON)).do(say)
+    await routine.wait_for_services(hosts, site.design, say)
+    await (await hosts.host(name)).run("find", marks.FOLDER, "-name", f"{BEGUN}*", "-delete")
+
+
+async def _renew(site: Site, hosts: Hosts, name: str, say: Say) -> None:
     work, host = await draining.maintain(site, hosts, name, REASON), await hosts.host(name)
+    await marks.remove(host, RETURNING)
     await marks.make(host, BEGUN)
     await work.do(say)
     await routine.wait_for_services(hosts, site.design, say)
     if name in site.cluster.nodes:
         await host.run("systemctl", "stop", *DAEMONS, timeout=RESTART_TIMEOUT)
-    await _install(host, say)
+    await _install(host, site.design.all_hosts[name], say)
     if await _awaits_reboot(host):
         say("rebooting")
         await _reboot(hosts, name)
@@ -89,12 +103,9 @@ async def upgrade(site: Site, hosts: Hosts, name: str, say: Say) -> None:
         units = [each.name for each in site.design.all_hosts[name].units if each.enabled and each.name != SWITCH]
         services = [each for each in units if each.endswith(".service")]
         await host.run("systemctl", "restart", "--", *services, timeout=RESTART_TIMEOUT)
-    await (await draining.end_maintenance(site, hosts, name, REASON)).do(say)
-    await routine.wait_for_services(hosts, site.design, say)
-    await (await hosts.host(name)).run("find", marks.FOLDER, "-name", f"{BEGUN}*", "-delete")
 
 
-async def _install(host: Host, say: Say) -> None:
+async def _install(host: Host, design: HostDesign, say: Say) -> None:
     found = await updates.available(host)  # apt's timer may have changed the lists
     if blocker := next(found.blockers(), None):
         raise HostError(blocker, where=host.name, todo="Then run `quorate upgrade` again.")
@@ -102,11 +113,16 @@ async def _install(host: Host, say: Say) -> None:
         await marks.make(host, REBOOT + await _boot(host))
     say(f"installing packages: {len(found.versions)}")
     await host.put(LOG, b"", mode=0o600)
-    with contextlib.suppress(CommandFailed):  # a newer version may repair that package
-        configure = ("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
-        await locks.run_locked(host, BEGUN, *configure, under=DETACHED, timeout=INSTALL_TIMEOUT)
+    enabled = {each.name for each in design.units if each.enabled}
+    disabled = [each for each in design.units if not each.enabled]
+    request = {
+        "files": [each.path for each in design.files],
+        "stopped": [*(each.name for each in disabled if each.beside not in enabled), *enabled.intersection(DAEMONS)],
+        "disabled": [each.name for each in disabled],
+    }
+    under = (*DETACHED, *WITHOUT_SYSV, "python3", "-IS", "-c", node.program("tasks/upgrade"), json.dumps(request))
     try:
-        await locks.run_locked(host, BEGUN, *updates.UPGRADE, under=DETACHED, timeout=INSTALL_TIMEOUT)
+        await locks.run_locked(host, BEGUN, *updates.UPGRADE, under=under, timeout=INSTALL_TIMEOUT)
     except CommandFailed:
         lines = (await host.run("tail", "--lines=8", LOG)).stdout.splitlines()
         raise HostError(

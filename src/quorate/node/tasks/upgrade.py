@@ -1,0 +1,77 @@
+"""Installs updates, and keeps the scripts of their packages from changing the cluster's units and files.
+
+Those of OpenStack enable and start their services, and write debconf's answers into the configuration.
+The first argument is JSON: Quorate's `files`, the units that stay `stopped`, and those that stay `disabled`. The others
+are the command of apt, whose exit status is passed on.
+"""
+
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterable, Iterator
+from operator import attrgetter
+
+UNITS, BLOCK = "/run/systemd/system", "/run/quorate-upgrading"
+VERSION = attrgetter("st_mtime_ns", "st_size", "st_mode", "st_uid", "st_gid")
+CONFIGURE = ("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
+
+
+@contextlib.contextmanager
+def stopped(units: list[str]) -> Iterator[None]:
+    """Their starts succeed without an effect. A package can't enable a masked unit, and would fail."""
+    for unit in units:
+        os.makedirs(f"{UNITS}/{unit}.d", exist_ok=True)
+        with open(f"{UNITS}/{unit}.d/quorate-upgrade.conf", "w", encoding="ascii") as file:
+            file.write(f"[Unit]\nConditionPathExists=!{BLOCK}\n")
+    with open(BLOCK, "wb"):
+        subprocess.check_call(["systemctl", "daemon-reload"])
+    try:
+        if units:
+            subprocess.call(["systemctl", "stop", "--", *units])  # after a reboot in an earlier attempt
+        yield
+    finally:
+        os.unlink(BLOCK)
+
+
+@contextlib.contextmanager
+def unchanged(paths: Iterable[str]) -> Iterator[None]:
+    """Gives these files their content, owner, mode and time back."""
+    saved = {}
+    for path in filter(os.path.isfile, paths):
+        with open(path, "rb") as file:
+            saved[path] = os.stat(path), file.read()
+    try:
+        yield
+    finally:
+        for path, (about, content) in saved.items():
+            if not os.path.exists(path) or VERSION(os.stat(path)) != VERSION(about):
+                _restore(path, about, content)
+
+
+def _restore(path: str, about: os.stat_result, content: bytes) -> None:
+    with tempfile.NamedTemporaryFile(dir=os.path.dirname(path), delete=False) as file:
+        os.fchown(file.fileno(), about.st_uid, about.st_gid)
+        os.fchmod(file.fileno(), about.st_mode)
+        file.write(content)
+        file.flush()
+        os.utime(file.fileno(), ns=(about.st_atime_ns, about.st_mtime_ns))
+        os.fsync(file.fileno())
+    os.replace(file.name, path)
+
+
+def main(request: dict[str, list[str]], command: list[str]) -> int:
+    """Completes an earlier installation first. If that fails, a newer version may still repair its package."""
+    with stopped(request["stopped"]), unchanged(request["files"]):
+        subprocess.call(CONFIGURE)
+        status = subprocess.call(command)
+        for unit in request["disabled"]:
+            subprocess.call(["systemctl", "disable", "--quiet", "--no-reload", "--", unit])
+    subprocess.check_call(["systemctl", "daemon-reload"])
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main(json.loads(sys.argv[1]), sys.argv[2:]))
