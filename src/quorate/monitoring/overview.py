@@ -53,6 +53,13 @@ class Overview:
     failures: Mapping[str, list[Effect]]
     """By controller. Empty unless the cluster is ready: the scheduler knows nothing of Galera's or DRBD's state."""
 
+    def effects_of(self, node: str) -> dict[str, list[str]]:
+        """Each effect of a controller's failure in words, with its services."""
+        found: dict[str, list[str]] = {}
+        for each in self.failures[node]:
+            found.setdefault(f"{each.why}, {each.outage}" if each.seconds else each.why, []).append(each.service)
+        return found
+
 
 async def look(site: Site, hosts: Hosts, last: Overview | None) -> Overview:
     """Reads everything. Predictions stay while no resource moves."""
