@@ -1,6 +1,6 @@
 """Installs updates, and keeps the scripts of their packages from changing the cluster's units and files.
 
-Those of OpenStack enable and start their services, and write debconf's answers into the configuration.
+Those of OpenStack enable and start their services, and reset the owner and mode of configuration files.
 The first argument is JSON: Quorate's `files`, the units that stay `stopped`, and those that stay `disabled`. The others
 are the command of apt, whose exit status is passed on.
 """
@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator
 from operator import attrgetter
 
 UNITS, BLOCK = "/run/systemd/system", "/run/quorate-upgrading"
-VERSION = attrgetter("st_mtime_ns", "st_size", "st_mode", "st_uid", "st_gid")
+FINGERPRINT = attrgetter("st_mtime_ns", "st_size", "st_mode", "st_uid", "st_gid")
 CONFIGURE = ("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
 
 
@@ -47,7 +47,7 @@ def unchanged(paths: Iterable[str]) -> Iterator[None]:
         yield
     finally:
         for path, (about, content) in saved.items():
-            if not os.path.exists(path) or VERSION(os.stat(path)) != VERSION(about):
+            if not os.path.exists(path) or FINGERPRINT(os.stat(path)) != FINGERPRINT(about):
                 _restore(path, about, content)
 
 
