@@ -9,6 +9,7 @@ import contextlib
 import gzip
 import hashlib
 import io
+import os
 import tarfile
 from collections.abc import AsyncIterator, Mapping
 from pathlib import Path
@@ -119,8 +120,15 @@ def _unpack(content: bytes, into: Path) -> list[Path]:
         top = sorted({into / name.partition("/")[0] for name in archive.getnames()})
         if existing := [each for each in top if each.exists()]:
             raise InputError("this exists already", where=str(existing[0]), todo="Choose another folder with `--to`.")
-        into.mkdir(parents=True, exist_ok=True)
-        archive.extractall(into, filter="data")
+        for member in archive:  # `extractall` has no `filter` in the Python of Debian 12
+            path, file = into / member.name, member.isfile() and archive.extractfile(member)
+            if not file or not path.resolve().is_relative_to(into.resolve()):
+                raise Unusable(f"this backup's {member.name!r} is no file of the folder", where=str(into), todo=ANOTHER)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.touch(0o600)
+            path.write_bytes(file.read())
+            path.chmod(member.mode & 0o755 | 0o600)
+            os.utime(path, (member.mtime, member.mtime))
     return top
 
 

@@ -57,6 +57,13 @@ def test_a_machine_without_the_files_gets_them_back(site: tuple[Path, Path], tar
         asyncio.run(settings.restore(target, "atlas/20270201T030000Z", new, key))
 
 
+def test_no_file_is_written_outside_the_folder(site: tuple[Path, Path], target: Target, tmp_path: Path) -> None:
+    asyncio.run(settings.save(target, "atlas/one", *site, {"../../outside": "text"}, key := age.new()))
+    with pytest.raises(Unusable, match="no file of the folder"):
+        asyncio.run(settings.restore(target, "atlas/one", tmp_path / "new", key))
+    assert not (tmp_path / "outside").exists()
+
+
 def test_a_foreign_or_changed_archive_is_refused(site: tuple[Path, Path], target: Target, tmp_path: Path) -> None:
     key = age.new()
     with pytest.raises(Unusable, match="no backup of this cluster"):
