@@ -89,6 +89,7 @@ def _wrong(resource: Resource, own: list[ResourceState], design: Design, absent:
     if not running and allowed <= {*absent}:
         return f"{resource.id} is stopped, because it can run only on {' and '.join(sorted(allowed))}"
     if isinstance(resource, Clone):
+        running = [each for each in running if each.node not in absent or each.role != "Starting"]
         return _incomplete(resource, own, running, len(allowed - ({*absent} - {each.node for each in running})))
     if [each.role for each in own] != ["Started"]:
         return f"{resource.id} is {' and '.join(_at(each) for each in own)}"

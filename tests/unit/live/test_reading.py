@@ -32,6 +32,7 @@ from quorate.hosts.inspection import host_state
 from quorate.live import State, faults, interpret, readiness, unmet, wait_until_ready
 from quorate.live.reading import requests
 from quorate.live.state import Replica, ResourceState
+from quorate.operations.routine import weaknesses
 from quorate.services.blocks.links import WATCHERS
 from quorate.services.blocks.replicated_filesystem import backing_disk_id
 
@@ -90,6 +91,14 @@ def test_during_a_failover_no_node_is_active(design: Design) -> None:
         UNREACHABLE,
         "database-volume is incomplete: promoting on ctl1; expected 1 instances, 1 promoted.",
     ], "what waits for the promotion isn't listed"
+
+
+def test_a_node_can_be_spared_while_its_own_instance_starts(design: Design) -> None:
+    ready, own = state("ready", design), ResourceState("database-drbd", "ctl1", "Unpromoted")
+    resources = tuple(dataclasses.replace(each, role="Starting") if each == own else each for each in ready.resources)
+    starting = dataclasses.replace(ready, resources=resources)
+    assert not [*weaknesses(design, starting, "ctl1")]
+    assert "starting on ctl1" in next(weaknesses(design, starting, "ctl2"))
 
 
 def test_after_a_failover_the_service_is_active_and_the_cluster_not_ready(design: Design) -> None:
