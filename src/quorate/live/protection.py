@@ -68,7 +68,9 @@ async def recount(hosts: Hosts, active: str | None) -> Protection:
 
         with contextlib.suppress(HostError):  # `look` reports a program that doesn't run
             await host.run("touch", request)
-            await until(is_new, RECOUNT_TIMEOUT)
+            if not await until(is_new, RECOUNT_TIMEOUT):
+                late = f"{active} hasn't counted the servers within {RECOUNT_TIMEOUT:g} s."
+                return Protection([f"{late} Read `journalctl -u {evacuation.UNIT}` there."])
     return await look(hosts, active)
 
 

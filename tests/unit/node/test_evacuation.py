@@ -387,6 +387,8 @@ def test_a_recount_replaces_an_old_survey(monkeypatch, tmp_path):
         finally:
             own["address"] = ""
             program._changed.set()
+    monkeypatch.setattr(protection, "RECOUNT_TIMEOUT", 0.1)
+    assert "hasn't counted the servers" in asyncio.run(protection.recount(hosts, "ctl1")).missing[0]
 
 
 def test_a_failed_survey_drops_the_old_count_and_asks_no_bmc(monkeypatch, capsys):
