@@ -30,12 +30,12 @@ def test_a_second_run_changes_nothing_and_is_quick(site: Site) -> None:
 
 
 UNIT = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
-CONTROL = "Package: eager\nVersion: 1\nArchitecture: all\nMaintainer: nobody <nobody@invalid>\nDescription: eager\n"
+CONTROL = "Package: {}\nVersion: 1\nArchitecture: all\nMaintainer: nobody <nobody@invalid>\nDescription: eager\n"
 POSTINST = "#!/bin/sh\nset -e\nsystemctl enable eager\nsystemctl start eager\n"
 PACKAGE = """
 set -e; cd "$(mktemp --directory)"; mkdir -p p/DEBIAN p/usr/lib/systemd/system
-printf %s "$1" > p/usr/lib/systemd/system/eager.service; printf %s "$2" > p/DEBIAN/control
-printf %s "$3" > p/DEBIAN/postinst; chmod 755 p/DEBIAN/postinst; dpkg-deb --build p /root/eager.deb
+printf %s "$1" > p/usr/lib/systemd/system/$0.service; printf %s "$2" > p/DEBIAN/control
+printf %s "$3" > p/DEBIAN/postinst; chmod 755 p/DEBIAN/postinst; dpkg-deb --build p /root/$0.deb
 """
 INSTALL = """
 import asyncio, sys
@@ -45,7 +45,7 @@ from quorate.converge.packages import InstallPackages
 from quorate.hosts.inspection import inspect_hosts
 
 async def main():
-    step = InstallPackages("ctl3", ("/root/eager.deb",), ("eager.service",))
+    step = InstallPackages("ctl3", (f"/root/{sys.argv[2]}.deb",), (f"{sys.argv[2]}.service",))
     async with Site.open(Path(sys.argv[1])).hosts() as hosts:
         await step.do(hosts, await inspect_hosts(hosts, step.requests()), print)
 
@@ -53,20 +53,23 @@ asyncio.run(main())
 """
 
 
-def test_a_package_that_enables_and_starts_its_unit_is_installed_and_doesnt_run(site: Site) -> None:
-    """As Keystone's does; a masked unit would have failed its installation."""
-    site.on("ctl3", "sh", "-c", PACKAGE, "sh", UNIT, CONTROL, POSTINST)
-    argv = [str(QUORATE), "lab", "run", "--file", str(site.file), "--", sys.executable, "-c", INSTALL, str(site.file)]
+def install(site: Site, name: str) -> None:
+    """A package with a unit of this name. Its script starts `eager`."""
+    site.on("ctl3", "sh", "-c", PACKAGE, name, UNIT, CONTROL.format(name), POSTINST)
+    subprocess.run(site.python("-c", INSTALL, site.file, name), timeout=300, check=True)
+
+
+def test_an_installation_blocks_the_start_of_its_own_units_only(site: Site) -> None:
+    """Keystone's package enables and starts its unit. With a masked unit, its installation would fail."""
     try:
-        done = subprocess.run(argv, capture_output=True, text=True, timeout=300, check=False)
-        assert done.returncode == 0, done.stdout + done.stderr
+        install(site, "eager")
         assert site.on("ctl3", "systemctl", "is-enabled", "eager").strip() == "enabled"
         assert site.on("ctl3", "systemctl", "is-active", "eager", check=False).strip() == "inactive"
-        site.on("ctl3", "systemctl", "start", "eager")
-        assert site.on("ctl3", "systemctl", "is-active", "eager").strip() == "active"
+        install(site, "later")
+        assert site.on("ctl3", "systemctl", "is-active", "eager", check=False).strip() == "active"
     finally:
-        site.on("ctl3", "systemctl", "stop", "eager", check=False)
-        site.on("ctl3", "sh", "-c", "dpkg --purge eager; rm /var/lib/quorate/pending/new:eager.service", check=False)
+        site.on("ctl3", "systemctl", "disable", "--now", "eager", check=False)
+        site.on("ctl3", "sh", "-c", "dpkg --purge eager later; rm /var/lib/quorate/pending/new:*", check=False)
 
 
 def test_no_secret_where_others_could_read_it(site: Site) -> None:
@@ -106,11 +109,14 @@ def test_a_device_with_data_on_it_is_never_touched(site: Site, tmp_path: Path) -
     other.write_text(site.file.read_text().replace("database:", "database: {on: [ctl1, ctl3]} #"))
     other.with_suffix(".quorate").symlink_to(site.state)
     site.on("ctl3", "dd", "if=/dev/urandom", f"of={device}", "bs=1M", "count=1", "conv=fsync")
-    before = site.on("ctl3", "sha256sum", device)
+    # A file system, LVM and DRBD each begin with one of the two ends.
+    ends = "for at in 0 $(($(blockdev --getsz $0) / 2048 - 8)); do dd if=$0 bs=1M skip=$at count=9 status=none; done"
+    before = site.on("ctl3", *(checksum := ("sh", "-c", f"{ends} | cksum", device)))
+    assert int(before.split()[1]) > 16 << 20
     refused = Site(other).quorate("apply", status=1)
     assert "ctl3" in refused.stderr
     assert device in refused.stderr
-    assert site.on("ctl3", "sha256sum", device) == before
+    assert site.on("ctl3", *checksum) == before
     assert site.json("apply")["changed"] is False, "the refused apply has changed something"
 
 

@@ -3,6 +3,7 @@
 catalogue         registers services, endpoints and accounts in Identity
 compute_services  puts compute nodes into zones, or removes them from Nova and Placement
 maintenance       moves the servers off a compute node
+start_block       keeps units from starting during an installation
 upgrade           installs package updates
 network_caches    makes Nova read the addresses of servers from Neutron again
 own_files         removes a site's own files that have left its folder

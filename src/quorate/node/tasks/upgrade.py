@@ -14,26 +14,22 @@ import tempfile
 from collections.abc import Iterable, Iterator
 from operator import attrgetter
 
-UNITS, BLOCK = "/run/systemd/system", "/run/quorate-upgrading"
+from quorate.node.tasks import start_block
+
 FINGERPRINT = attrgetter("st_mtime_ns", "st_size", "st_mode", "st_uid", "st_gid")
 CONFIGURE = ("dpkg", "--force-confdef", "--force-confold", "--configure", "--pending")
 
 
 @contextlib.contextmanager
 def stopped(units: list[str]) -> Iterator[None]:
-    """Their starts succeed without an effect. A package can't enable a masked unit, and would fail."""
-    for unit in units:
-        os.makedirs(f"{UNITS}/{unit}.d", exist_ok=True)
-        with open(f"{UNITS}/{unit}.d/quorate-upgrade.conf", "w", encoding="ascii") as file:
-            file.write(f"[Unit]\nConditionPathExists=!{BLOCK}\n")
-    with open(BLOCK, "wb"):
-        subprocess.check_call(["systemctl", "daemon-reload"])
+    """Their starts succeed without an effect."""
+    start_block.block(units)
     try:
         if units:
             subprocess.call(["systemctl", "stop", "--", *units])  # after a reboot in an earlier attempt
         yield
     finally:
-        os.unlink(BLOCK)
+        subprocess.check_call(start_block.RELEASE)
 
 
 @contextlib.contextmanager

@@ -11,17 +11,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import ClassVar
 
+from quorate import node
 from quorate.hosts import CommandFailed, Host, Hosts
 from quorate.hosts.facts import HostState, Request
+from quorate.node.tasks import start_block
 from quorate.progress import Say
 from quorate.steps import marks
 from quorate.steps.step import Phase, View
 
 INSTALL_TIMEOUT = 1800.0
-START_BLOCK = "/run/quorate/installing"
-"""While this file exists, units of newly installed packages don't start."""
-CONDITION = f"[Unit]\nConditionPathExists=!{START_BLOCK}\n".encode()
-ALLOW_STARTS = ("rm", "-f", "--", START_BLOCK)
 FOLDER = "/var/lib/quorate/installing"
 """The folder of the wrappers, first in the PATH of the packages' scripts. It isn't in /run, which is often mounted
 `noexec`.
@@ -114,29 +112,20 @@ class InstallPackages:
         return [name for name in self.packages if name not in state.packages]
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
-        """Installs the missing packages.
-
-        Debian starts a daemon when it is installed. A condition in its unit prevents that, and systemd treats such a
-        start as successful (systemd.unit(5)). Masking the unit doesn't work: some packages enable their unit
-        themselves, which fails for a masked one. The condition is in /run, so the next run or a reboot removes it after
-        an interruption. A policy-rc.d would stay.
-        """
+        """Installs the missing packages. Debian would start their daemons, so these are blocked."""
         host, state = await hosts.host(self.host), view[self.host]
         coming = [unit for unit in self.units if is_new_unit(unit, state)]
         # After an interruption, the marks make the next run unblock the units and do the postponed work.
         await marks.make(host, marks.INSTALLING, *map(marks.new_unit, coming))
         if coming:
-            await host.put(START_BLOCK, b"", mode=0o644)
-            for unit in coming:
-                await host.put(f"/run/systemd/system/{unit}.d/quorate-hold.conf", CONDITION, mode=0o644)
-            await host.run("systemctl", "daemon-reload")
+            await host.python(node.program("tasks/start_block"), coming)
         for name, content in WRAPPERS.items():
             await host.put(f"{FOLDER}/{name}", content, mode=0o755)
         try:
             if missing := self.missing(state):
                 await install(host, tuple(missing), f"--option=DPkg::Path={FOLDER}:{PATH}")
         finally:
-            await host.run(*ALLOW_STARTS)
+            await host.run(*start_block.RELEASE)
             await host.run("systemctl", "daemon-reload")
         # Python also runs modules that can't be compiled, so errors don't matter.
         await host.run("sh", "-c", COMPILE, timeout=INSTALL_TIMEOUT, check=False)

@@ -7,10 +7,10 @@ from typing import ClassVar
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.pacemaker import PACEMAKER
+from quorate.node.tasks import start_block
 from quorate.progress import Say
 from quorate.services.parts import Unit
 from quorate.steps import marks
-from quorate.steps.host import packages
 from quorate.steps.pacemaker import managed
 from quorate.steps.step import Phase, View
 
@@ -45,7 +45,7 @@ class SetUnits:
         """Changes all units with one reload of systemd."""
         host, state = await hosts.host(self.host), view[self.host]
         due = [unit for unit in self.units if _differs(unit, state)]
-        await host.run(*packages.ALLOW_STARTS)  # in case the installation was interrupted
+        await host.run(*start_block.RELEASE)  # in case the installation was interrupted
         for verb, enabled in (("enable", True), ("disable", False)):
             if names := [unit.name for unit in due if unit.enabled is enabled]:
                 await host.run("systemctl", verb, "--quiet", "--no-reload", "--", *names, under=WITHOUT_SYSV)
