@@ -26,6 +26,9 @@ def files(address: IPv4Interface, nic: str) -> dict[str, tuple[str, int]]:
         ),
         # Open vSwitch changes the flags of a server's interface while libvirt brings it up, and may leave it down.
         "etc/systemd/network/10-servers.network": (SERVERS, 0o644),
+        # The kernel gets this port's packets, too. It would answer ARP for the bridge with the port's hardware address,
+        # and a peer that learns that one loses its tunnel.
+        f"etc/systemd/network/10-{nic}.network.d/switch.conf": ("[Link]\nARP=no\n", 0o644),
         PROGRAM: (PROGRAM_TEXT.format(bridge=BRIDGE, nic=nic, address=address.ip), 0o755),
         f"etc/systemd/network/10-{BRIDGE}.network": (
             f"[Match]\nName={BRIDGE}\n\n[Network]\nAddress={address}\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n",
