@@ -1,12 +1,13 @@
-"""OVN's servers that wait for others, and chassis without a connection to them. Their units run in both cases.
+"""OVN's servers that wait for others, chassis without a connection, and broken tunnels. Their units run in all cases.
 
-Only `status` asks this: it costs a connection to each compute node.
+The cluster's state lacks this: it costs a connection to each compute node.
 """
 
 import asyncio
 import contextlib
+import json
 import re
-from collections.abc import Collection
+from collections.abc import Awaitable, Callable, Collection
 
 from quorate.design.model import Design
 from quorate.errors import HostError
@@ -22,14 +23,29 @@ RESET = "ovn-appctl --target=ovn-controller sb-cluster-state-reset"
 MEMBER, ALONE, JOINING = "\nStatus: cluster member\n", "\nStatus: disconnected from", "\nStatus: joining cluster\n"
 """In the output of `cluster/status`: a server with data, the same after a failed election, and one without data."""
 RECOVER = "`quorate recover network`"
+TUNNELS = (
+    *("ovs-vsctl", "--timeout=4", "--format=json"),
+    *("--", "--columns=name", "find", "Interface", "bfd_status:forwarding=false"),
+    *("--", "--columns=name,external_ids", "find", "Port", 'external_ids:ovn-chassis-id!=""'),
+)
+"""Prints two tables: the tunnels that fail their BFD checks, and the peers of all tunnels."""
 
 
 async def faults(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
     """The faults on these hosts that are still there after `REPEAT_AFTER`, each a sentence."""
-    if not await _read(hosts, design, names):
+    return await _lasting(lambda: _read(hosts, design, names))
+
+
+async def broken_tunnels(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
+    """The same for the tunnels between these hosts. OVN monitors only those of a router's gateways."""
+    return await _lasting(lambda: _tunnels(hosts, design, names))
+
+
+async def _lasting(read: Callable[[], Awaitable[list[str]]]) -> list[str]:
+    if not await read():
         return []
     await asyncio.sleep(REPEAT_AFTER)
-    return await _read(hosts, design, names)
+    return await read()
 
 
 def of_server(database: str, host: str, status: str) -> str:
@@ -89,4 +105,25 @@ async def _read(hosts: Hosts, design: Design, names: Collection[str]) -> list[st
     found = await asyncio.gather(*(server(each, name) for each in ovn.DATABASES for name in on), *map(recovery, on))
     if not any(found):  # they would explain the disconnected chassis
         found = await in_turns(hosts, _having(design, chassis.CONTROLLER, names), client)
-    return [sentence for sentence in found if sentence]
+    return [sentence for sentence in found if sentence] or await _tunnels(hosts, design, names)
+
+
+async def _tunnels(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
+    """Both ends must report a tunnel. Otherwise its peer is down, or doesn't monitor it yet."""
+    by_id = {chassis.chassis_id(name, design.cluster): name for name in _having(design, chassis.CONTROLLER, names)}
+
+    async def lost_peers(name: str) -> set[str]:
+        if not (answer := await _ask(hosts, name, *TUNNELS)) or answer.status:
+            return set()
+        down, ports = (json.loads(line)["data"] for line in answer.stdout.splitlines()[-2:])
+        ids = (dict(pairs)["ovn-chassis-id"].partition("@")[0] for port, (_, pairs) in ports if [port] in down)
+        return {by_id[each] for each in ids if each in by_id}
+
+    lost, found = dict(zip(by_id.values(), await in_turns(hosts, by_id.values(), lost_peers), strict=True)), []
+    for name in sorted(lost, key=lambda each: -len(lost[each])):
+        if peers := ", ".join(sorted(each for each in lost.pop(name) if name in lost.get(each, ()))):
+            found.append(
+                f"{name} has no working tunnel to {peers}, so servers may be cut off from their routers. "
+                f"Check UDP port {chassis.TUNNELS} between them, and `ovs-appctl bfd/show` there."
+            )
+    return found

@@ -12,6 +12,7 @@ from quorate import node
 from quorate.errors import HostError, Refused
 from quorate.hosts import Hosts
 from quorate.hosts.waiting import Patience, pause, until
+from quorate.live import ovn
 from quorate.live.effects import Effect, Kind
 from quorate.node.tasks.maintenance import REASON
 from quorate.operations import gateways, routine, tasks
@@ -37,6 +38,8 @@ async def maintain(site: Site, hosts: Hosts, name: str, reason: str = REASON) ->
         if effects:
             await gateway.require_others()
         works.append(Work(f"Move the routers off {name}", effects, gateway.leave))
+    if works:
+        await _require_tunnels(site, hosts, name)
     if works and standby:
 
         async def after_another_check(say: Say) -> None:  # the migrations may have taken hours
@@ -44,6 +47,14 @@ async def maintain(site: Site, hosts: Hosts, name: str, reason: str = REASON) ->
 
         standby = [Work(standby[0].title, standby[0].effects, after_another_check)]
     return _in_turn(f"Free {name} for planned work", [*works, *standby])
+
+
+async def _require_tunnels(site: Site, hosts: Hosts, name: str) -> None:
+    """A server could move behind a broken tunnel. And a gateway gives up its routers with its last working one."""
+    others = [each for each in site.design.all_hosts if each != name]
+    if reasons := "".join(f"\n  - {each}" for each in await ovn.broken_tunnels(hosts, site.design, others)):
+        todo = "Repair that, or free the faulty host first."
+        raise Refused(f"the cloud can't spare {name}:{reasons}", means="Nothing was changed.", todo=todo)
 
 
 async def end_maintenance(site: Site, hosts: Hosts, name: str, reason: str = REASON) -> Work:
