@@ -1,4 +1,4 @@
-.PHONY: cloud demo test test-long check images manual unit setup down
+.PHONY: cloud demo test test-long check images manual pure unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
@@ -13,9 +13,14 @@ demo:
 
 # All checks and all tests, those on real nodes included (they need root, and say so where there is none).
 test: setup
-	@$(MAKE) --no-print-directory --jobs=2 check images
-	@$(MAKE) --no-print-directory unit
+	@$(MAKE) --no-print-directory --jobs=2 images check pure
+	.venv/bin/pytest -n 4 tests/unit $(PURE:%=--ignore=%)
 	.venv/bin/pytest tests/lab
+
+# These tests mostly calculate, and tolerate a busy machine, so they run while the images are built.
+PURE = $(addprefix tests/unit/,cluster proof reconcile)
+pure: setup
+	.venv/bin/pytest -n 2 $(PURE)
 
 images: setup
 	.venv/bin/python -m tests.lab.images

@@ -28,7 +28,7 @@ def galera(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
     folder = tmp_path_factory.mktemp("containers")
     example = folder / "example.yaml"
     example.write_text(f"token: 3s\n{(EXAMPLES / 'galera.yaml').read_text()}")
-    for site in lab(folder / "galera.yaml", example, "--nodes", "containers"):
+    for site in lab(folder / "galera.yaml", example, "--nodes", "containers", "--boot-delay=5"):
         site.quorate("apply")
         yield site
 

@@ -53,7 +53,7 @@ def empty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         return
     example = tmp_path_factory.mktemp("small") / "example.yaml"
     example.write_text(TWIN)
-    yield from lab(example.with_name("small.yaml"), example, "--nodes", "containers")
+    yield from lab(example.with_name("small.yaml"), example, "--nodes", "containers", "--boot-delay=5")
 
 
 @pytest.fixture(scope="module")
