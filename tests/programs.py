@@ -45,6 +45,7 @@ PACKAGES = {
     "ocf-tester": "resource-agents",
     "ovn-northd": "ovn-central",
     "ovs-vsctl": "openvswitch-switch",
+    "ping": "iputils-ping",
     "prometheus": "prometheus",
     "promtool": "prometheus",
     "rclone": "rclone",

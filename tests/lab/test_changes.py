@@ -64,7 +64,9 @@ def test_a_changed_cluster_file(cloud, name):
 
 
 def test_a_healthy_cloud_has_no_alert(cloud, tmp_path):
-    """Needs the exporter of the test above."""
+    if "metrics_port" not in (text := cloud.file.read_text()):
+        cloud.file.write_text(text.replace(*EDITS["exporter"]))
+        cloud.quorate("apply")
     with prometheus(cloud, tmp_path) as query, running("serve", "--port=0", "--file", cloud.file) as serving:
         await_that(lambda: query("quorate:survives_failure == 1"), "a healthy cloud")
         await_that(lambda: query("quorate_servers_running == 1") and query("haproxy_backend_status"), "its metrics")

@@ -133,6 +133,8 @@ def test_an_upgrade_stops_at_a_failing_package_and_continues(office):
     office.on("ctl2", "touch", "/etc/refuse-pacemaker")
     assert "ctl2: the installation has failed" in office.quorate("upgrade", "--yes", status=1).stderr
     assert office.json("backup", "list")
+    units = ("pacemaker", "mariadb")
+    assert "active" not in office.on("ctl2", "systemctl", "is-active", *units, check=False).split()
     office.on("ctl3", "test", "!", "-e", "/usr/share/pacemaker.updated")
     office.on("ctl2", "rm", "/etc/refuse-pacemaker")
     offer(office, "ctl3", "dbus")

@@ -1,10 +1,7 @@
 """examples/three-machines.yaml: controllers that run servers, and load balancers."""
 
 import contextlib
-import itertools
 import os
-import threading
-import time
 from pathlib import Path
 
 import pytest
@@ -15,9 +12,10 @@ from quorate.services import load_balancer
 from quorate.services.compute import hypervisor
 
 from .conftest import EXAMPLES, Site, await_that, lab
+from .silence import answering
 from .test_ceph_cloud import changed, first
 from .test_evacuation import Guest
-from .test_kernel_cloud import _get, _written
+from .test_kernel_cloud import _written
 from .test_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
@@ -47,26 +45,6 @@ def balancer(site):
     await_that(lambda: _written(site, address), "an answer through the load balancer", 60)
     yield id_, address
     site.run("balancer", id_, "delete")
-
-
-@contextlib.contextmanager
-def answering(site, address, limit):
-    """Asks five times a second. Each request has its own thread, so a lost packet doesn't extend the silence."""
-    times, ended = [time.time()], threading.Event()
-
-    def ask():
-        while not ended.wait(0.2):
-            threading.Thread(target=lambda: _get(site, address) and times.append(time.time())).start()
-
-    threading.Thread(target=ask).start()
-    try:
-        yield
-    finally:
-        ended.set()
-        gaps = sorted(((b - a, a) for a, b in itertools.pairwise(sorted([*times, time.time()]))), reverse=True)
-        for seconds, since in gaps[:5]:
-            print(f"Silence of {address}: {seconds:.1f} s from {time.ctime(since)}")
-    assert gaps[0][0] < limit
 
 
 def gateway(site):
