@@ -11,8 +11,11 @@ _DECORATION = re.compile(
     r"|crm\(\S+\)\w*#|[\w.-]+:[~/]\S* ?[#$>]( |$)|(sudo )?(crm conf\w* show|pcs config( show)?)$"
 )
 """Comments, the marks around code in tickets, prompts, and the commands themselves."""
-_WORD = re.compile(r"""(?:[^\s="']++=)?(?:"(?:\\"|[^"]|"(?=\S)){0,9999}+"|'[^']*+'(?!\S))|\S+""")
-"""Older releases of pcs don't escape a quotation mark within a value."""
+_WORD = re.compile(r"""(?:[^\s="']++=)?(?:"(?>(?:\\"|[^"]|"(?=\S)){0,9999})"|'[^']*+'(?!\S))|\S+""")
+"""Older releases of pcs don't escape a quotation mark within a value.
+
+The group is atomic, because a possessive one matches wrongly in the Python of Debian 12.
+"""
 
 
 @dataclass(frozen=True)
