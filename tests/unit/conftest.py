@@ -7,7 +7,7 @@ from datetime import timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
 import pytest
-from hypothesis import settings
+from hypothesis import HealthCheck, settings
 from tests.programs import need
 
 from quorate.cluster import defaults
@@ -18,7 +18,7 @@ from quorate.cluster.model import Bmc, Cluster, Database, Link, Network, Node, O
 os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 # How long an example takes says more about the machine, and what else runs on it, than about the code.
-settings.register_profile("quorate", deadline=None)
+settings.register_profile("quorate", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("quorate")
 
 

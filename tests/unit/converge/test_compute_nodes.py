@@ -87,6 +87,9 @@ class Machine:
         for file in files:
             await self.put(**vars(file))
 
+    async def python(self, _program: str, blocked: list[str]) -> None:
+        assert COMPUTE in blocked
+
     async def run(self, *argv: str, **_: object) -> Answer:
         if argv[0] == "nova-manage":
             self.world.mapped |= self.world.hypervisors.keys()
