@@ -61,6 +61,7 @@ def test_a_stalled_transfer_is_repeated(galera: Site) -> None:
     make_ready(galera)
 
 
+@pytest.mark.long
 def test_an_isolated_node_gives_up_the_address_and_it_moves_without_fencing(galera: Site) -> None:
     def owners() -> list[str]:
         return [each for each in NODES if " secondary " in galera.on(each, "ip", "-4", "address")]
@@ -143,6 +144,7 @@ def missing(site: Site) -> str:
     return "\n".join(site.json("status", status=None)["missing"])
 
 
+@pytest.mark.long
 def test_the_data_of_a_node_that_was_left_out_is_set_aside(galera: Site) -> None:
     continue_without_the_newest_node(galera, "lost")
     galera.quorate("lab", "heal")

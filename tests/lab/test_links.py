@@ -47,6 +47,7 @@ TABLE = (
 )
 
 
+@pytest.mark.long
 def test_the_database_leaves_a_node_that_its_clients_can_not_reach(site: Site) -> None:
     status = site.await_ready()
     active = status["active"]["database"]
