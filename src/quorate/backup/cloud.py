@@ -14,7 +14,7 @@ from quorate.hosts import Hosts
 from quorate.live import active_on
 from quorate.operations.rotation import CREDENTIALS
 from quorate.progress import Progress
-from quorate.reconcile import afterwards, corrections, credentials, differences, pending, reality, records
+from quorate.reconcile import afterwards, corrections, credentials, differences, pending, reality, records, volumes
 from quorate.reconcile.corrections import Correction
 from quorate.reconcile.differences import NEWER_SERVER, Difference
 from quorate.reconcile.records import Sql
@@ -55,7 +55,8 @@ async def foresee(site: Site, hosts: Hosts, scratch: Scratch, found: Comparison,
     corrected = corrections.corrected(then, real, restored)
     remaining = (*differences.of_servers(corrected, real), *differences.of_volumes(then, now))
     servers = tuple(each for each in real.domains if each in then.servers and then.servers[each].host)
-    return Prospect(tuple(corrections.find(then, real, restored)), remaining, real.silent, servers)
+    of_volumes = (*volumes.attachments(then, now, restored), *volumes.sizes(then, now, real, restored))
+    return Prospect((*corrections.find(then, real, restored), *of_volumes), remaining, real.silent, servers)
 
 
 async def correct(site: Site, scratch: Scratch, prospect: Prospect) -> None:

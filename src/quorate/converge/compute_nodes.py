@@ -44,7 +44,7 @@ from quorate.steps.obstacle import Obstructed
 from quorate.steps.step import Change, Phase, Planned, Step, View
 from quorate.steps.storage import volume_stores
 from quorate.steps.storage.ceph_access import ceph_steps
-from quorate.steps.storage.stores import store_steps
+from quorate.steps.storage.stores import KeepStore, store_steps
 
 UP, DOWN, UNREGISTERED, UNKNOWN = "up", "down", "not registered", "unknown"
 """The states of a compute node according to Nova. The last one means that no database answers."""
@@ -184,7 +184,7 @@ class ComputeNodes:
         if not self._steps:
             return result
         with progress.phase(Phase.COMPUTE_NODES.value) as say:
-            restarting: set[str] = set()
+            states: dict[str, HostState] = {}
 
             async def change(name: str, state: HostState | None = None) -> None:
                 state = state or await self._inspect(name)
@@ -195,15 +195,16 @@ class ComputeNodes:
                                 await self._do(each, steps, {name: state}, result, details)
                         state = await self._inspect(name, changed=True)
 
-            async def change_unless_restarting(name: str) -> None:
-                state = await self._inspect(name)
-                result.notices += hypervisors.notices(state)
-                if _restarts(self._steps[name], state):
-                    restarting.add(name)
-                else:
-                    await change(name, state)
+            async def inspect(name: str) -> None:
+                states[name] = await self._inspect(name)
+                result.notices += hypervisors.notices(states[name])
 
-            result.failures = await self._each(self._steps, change_unless_restarting)
+            result.failures = await self._each(self._steps, inspect)
+            result.failures |= await self._keep_one_store(states)
+            fit = [name for name in self._steps if name not in result.failures]
+            restarting = {name for name in fit if _restarts(self._steps[name], states[name])}
+            at_once = [name for name in fit if name not in restarting]
+            result.failures |= await self._each(at_once, lambda name: change(name, states[name]))
             if configured := [name for name in self._steps if name not in result.failures and name not in restarting]:
                 await self._register(configured, result, say)
             # A node that is off or refused says nothing about the change. One that an earlier run has broken does.
@@ -224,6 +225,20 @@ class ComputeNodes:
                 except QuorateError as error:
                     result.failures[str(planned.step.host)] = error
         return result
+
+    async def _keep_one_store(self, view: View) -> dict[str, QuorateError]:
+        """The nodes that must not get a new store for disks, because some node has servers or wasn't inspected.
+
+        A server would lose its disk in a move between nodes with different stores.
+        """
+        checks = {name: step for name in view for step in self._steps[name] if isinstance(step, KeepStore)}
+        switching = [name for name, step in checks.items() if step.differs(view)]
+        refused = await self._each(switching, lambda name: checks[name].do(self._hosts, view, lambda _: None))
+        keeping = [name for name in self._steps if name in refused or name not in view]
+        if not switching or not keeping:
+            return {}
+        held = (name for name, step in checks.items() if name in switching or step.is_new(view))
+        return {name: refused.get(name) or _held_back(name, keeping[0]) for name in held}
 
     async def _due_zones(self, failed: Container[str]) -> list[Planned]:
         zones = [step for step in self._zones if step.host not in failed]

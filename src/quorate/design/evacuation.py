@@ -55,7 +55,6 @@ def recovery(cluster: Cluster) -> Part:
         "authority": CA,
         "after": cluster.evacuation.after.seconds,
         "at_most": cluster.evacuation.at_most,
-        "shared_disks": "servers" in cluster.ceph_uses,
         "addresses": {name: [str(link.address.ip) for link in node.links.values()] for name, node in nodes.items()},
         "devices": {name: [*map(_device, devices.get(name, ()))] for name in nodes},
     }

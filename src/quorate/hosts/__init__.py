@@ -11,6 +11,7 @@ lease        a lock on several hosts
 errors       the possible failures, each with its solution
 inspection   reads the state of many hosts, each in one round trip
 bare         reads the basic facts of a host without Python
+guests       the virtual machines that run on a host
 facts        what can be asked about a host, and what was found
 generations  DRBD's identifiers, which show the copy with the latest data
 pacemaker    Pacemaker's status of the cluster: whose counts, and what it contains

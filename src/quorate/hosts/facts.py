@@ -45,6 +45,7 @@ class Request:
     keys: frozenset[str] = frozenset()
     mountpoints: frozenset[str] = frozenset()
     texts: frozenset[str] = frozenset()
+    lines: frozenset[tuple[str, str]] = frozenset()
     numbers: frozenset[str] = frozenset()
     own: frozenset[str] = frozenset()
     logins: frozenset[Login] = frozenset()
@@ -357,6 +358,8 @@ class HostState:
     """The type of the mounted file system, by mount point; empty if none is mounted."""
     texts: Mapping[str, str] = field(default_factory=dict)
     """By path; only existing files."""
+    lines: frozenset[tuple[str, str]] = frozenset()
+    """The requested pairs of a path and a pattern for which the file has a matching line."""
     numbers: SystemIds = field(default_factory=SystemIds)
     members: tuple[str, ...] = ()
     """The hosts in the RabbitMQ cluster, according to this host's broker; empty if it doesn't answer."""

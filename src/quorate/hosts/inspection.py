@@ -124,6 +124,7 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         unreachable=answer.get("unreachable", {}),
         folders=answer.get("folders", {}),
         texts=answer.get("texts", {}),
+        lines=frozenset((path, pattern) for path, pattern in answer.get("lines", ())),
         members=tuple(sorted(answer.get("members", ()))),
         streams=tuple(answer.get("streams", ())),
         galera=_galera(answer["galera"]) if answer.get("galera") else None,

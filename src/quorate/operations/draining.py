@@ -10,7 +10,7 @@ from typing import Any
 
 from quorate import node
 from quorate.errors import HostError, Refused
-from quorate.hosts import Hosts
+from quorate.hosts import Hosts, guests
 from quorate.hosts.waiting import Patience, pause, until
 from quorate.live import ovn
 from quorate.live.effects import Effect, Kind
@@ -87,6 +87,8 @@ class Hypervisor:
     async def drain(self) -> Work:
         """The live migration of its running servers."""
         found = await self._ask("look", "`quorate status` shows the reason.")
+        stuck = sorted({*found["staying"]}.intersection(await self._running())) if found["staying"] else []
+        found["obstacles"] += [f"the server {each} runs, but is off or in ERROR according to Nova" for each in stuck]
         if reasons := "".join(f"\n  - {each}" for each in found["obstacles"]):
             todo = "Solve that, or stop these servers: `openstack server stop SERVER`."
             raise Refused(f"the cloud can't spare {self.name}:{reasons}", means="Nothing was changed.", todo=todo)
@@ -95,10 +97,29 @@ class Hypervisor:
 
         async def do(say: Say) -> None:
             await self._migrate(say)
+            await self.require_empty()
             if found["staying"]:
-                say(f"servers that are off or in ERROR stay on {self.name}: {', '.join(found['staying'])}")
+                say(f"servers that are off stay on {self.name}: {', '.join(found['staying'])}")
 
         return Work(f"Move the servers off {self.name}", effects, do)
+
+    async def require_empty(self) -> None:
+        """Raises HostError unless the node itself shows that no server runs there."""
+        if left := await self._running():
+            raise HostError(
+                f"servers still run here: {', '.join(left)}",
+                where=self.name,
+                means="A reboot would interrupt them. The node stays disabled in Nova.",
+                todo="`openstack server event list SERVER` leads to the cause. A server in ERROR can migrate again "
+                "after `openstack server set --state active SERVER`. Then run this command again.",
+            )
+
+    async def _running(self) -> list[str]:
+        try:
+            return await guests.running(await self.hosts.host(self.name))
+        except HostError as error:
+            means = "Servers may still run on this node."
+            raise HostError(error.what, where=self.name, means=means, todo=error.todo) from None
 
     async def _migrate(self, say: Say) -> None:
         tried: list[str] = []

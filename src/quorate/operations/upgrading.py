@@ -17,6 +17,7 @@ from quorate.node.tasks import maintenance
 from quorate.operations import draining, routine, updates
 from quorate.operations.updates import Updates
 from quorate.progress import Say
+from quorate.services.compute.hypervisor import COMPUTE
 from quorate.services.network.chassis import SWITCH
 from quorate.site import Site
 from quorate.steps import locks, marks
@@ -97,12 +98,24 @@ async def _renew(site: Site, hosts: Hosts, name: str, say: Say) -> None:
         await host.run("systemctl", "stop", *DAEMONS, timeout=RESTART_TIMEOUT)
     await _install(host, site.design.all_hosts[name], say)
     if await _awaits_reboot(host):
+        if name in site.cluster.compute_nodes:
+            await _keep_empty(draining.Hypervisor(site, hosts, name, REASON), host)
         say("rebooting")
         await _reboot(hosts, name)
     else:  # a package restarts its own daemon, but not the users of its library
         units = [each.name for each in site.design.all_hosts[name].units if each.enabled and each.name != SWITCH]
         services = [each for each in units if each.endswith(".service")]
         await host.run("systemctl", "restart", "--", *services, timeout=RESTART_TIMEOUT)
+
+
+async def _keep_empty(hypervisor: draining.Hypervisor, host: Host) -> None:
+    """A user can start a stopped server on a disabled node, as long as nova-compute runs. Raises HostError."""
+    await host.run("systemctl", "stop", COMPUTE, timeout=RESTART_TIMEOUT)
+    try:
+        await hypervisor.require_empty()
+    except HostError:
+        await host.run("systemctl", "start", COMPUTE, timeout=RESTART_TIMEOUT)
+        raise
 
 
 async def _install(host: Host, design: HostDesign, say: Say) -> None:

@@ -61,6 +61,13 @@ def _of_known_server(domain: Domain, records: Records) -> Iterator[Difference]:
                 f"--state available --detached {volume}; openstack server add volume {domain.id} {volume}`"
             )
             yield Difference("newer-attachment", volume, text)
+        elif volume not in records.volumes:
+            text = (
+                f"Cinder doesn't know volume {volume}, so a reboot would take it away from {name}. Its data stays in "
+                "the store. Restore a later moment, or let Cinder manage it again after the reboot and run: "
+                f"`openstack server add volume {domain.id} NEW_ID`"
+            )
+            yield Difference("unknown-volume", volume, text)
     for owner, volume in sorted(records.attachments):
         if owner == domain.id and volume not in domain.volumes:
             text = (

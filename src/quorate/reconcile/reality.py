@@ -26,6 +26,8 @@ class Domain:
     ports: Sequence[str] = ()
     layered: Sequence[str] = ()
     """The devices that need an image in Nova's cache."""
+    sizes: Mapping[str, int] = field(default_factory=dict)
+    """By volume: its GiB according to QEMU, while the server runs."""
 
 
 @dataclass(frozen=True)

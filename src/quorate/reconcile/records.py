@@ -12,7 +12,8 @@ from quorate.services.declaration import Table
 from quorate.services.network.after_restore import PORTS
 
 ATTACHMENTS, VOLUMES = ("nova", "block_device_mapping"), ("cinder", "volumes")
-TABLES = (SERVERS, ATTACHMENTS, VOLUMES, PORTS)
+CINDER_ATTACHMENTS = ("cinder", "volume_attachment")
+TABLES = (SERVERS, ATTACHMENTS, VOLUMES, CINDER_ATTACHMENTS, PORTS)
 TIMEOUT = 300.0
 
 
@@ -53,6 +54,21 @@ class Volume(NamedTuple):
 
     name: str | None
     status: str
+    size: int = 0
+    """In GiB."""
+
+
+class Attachment(NamedTuple):
+    """A row of Cinder, with the names of its columns."""
+
+    instance_uuid: str
+    volume_id: str
+    attach_status: str = "attached"
+    attach_mode: str | None = "rw"
+    attached_host: str | None = None
+    mountpoint: str | None = None
+    connector: str | None = None
+    connection_info: str | None = None
 
 
 @dataclass(frozen=True)
@@ -66,6 +82,9 @@ class Records:
     deleted_volumes: frozenset[str] = frozenset()
     ports: Mapping[str, str] = field(default_factory=dict)
     """The server or other device of each."""
+    attachment_ids: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    """For each of `attachments`: the row of Cinder that Nova refers to."""
+    cinder_attachments: Mapping[str, Attachment] = field(default_factory=dict)
 
 
 async def read(sources: Mapping[Table, Sql]) -> Records:
@@ -75,14 +94,19 @@ async def read(sources: Mapping[Table, Sql]) -> Records:
         return await sources[table].rows(table, columns, condition) if table in sources else []
 
     servers = await rows(SERVERS, "uuid, display_name, vm_state, host, task_state", "deleted = 0")
-    attachments = await rows(ATTACHMENTS, "instance_uuid, volume_id", "deleted = 0 AND volume_id IS NOT NULL")
-    volumes = await rows(VOLUMES, "id, display_name, status, deleted")
+    attachments = await rows(
+        ATTACHMENTS, "instance_uuid, volume_id, attachment_id", "deleted = 0 AND volume_id IS NOT NULL"
+    )
+    volumes = await rows(VOLUMES, "id, display_name, status, size, deleted")
+    in_cinder = await rows(CINDER_ATTACHMENTS, ", ".join(("id", *Attachment._fields)), "NOT deleted")
     return Records(
         {identity: Server(*rest) for identity, *rest in servers},
-        frozenset((server, volume) for server, volume in attachments),
-        {identity: Volume(name, status) for identity, name, status, deleted in volumes if not deleted},
-        frozenset(identity for identity, _, _, deleted in volumes if deleted),
+        frozenset((server, volume) for server, volume, _ in attachments),
+        {identity: Volume(*rest) for identity, *rest, deleted in volumes if not deleted},
+        frozenset(identity for identity, *_, deleted in volumes if deleted),
         dict(await rows(PORTS, "id, device_id")),
+        {(server, volume): identity for server, volume, identity in attachments if identity},
+        {identity: Attachment(*rest) for identity, *rest in in_cinder},
     )
 
 

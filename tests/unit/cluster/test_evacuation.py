@@ -28,7 +28,7 @@ def test_controllers_get_the_devices_and_pacemaker_does_not():
     settings = next(
         json.loads(each.content[0]) for each in design.hosts["ctl1"].files if each.path == evacuation.SETTINGS
     )
-    assert (settings["after"], settings["at_most"], settings["shared_disks"]) == (10, 3, True)
+    assert (settings["after"], settings["at_most"]) == (10, 3)
     assert settings["devices"]["cmp9"][0]["options"]["ip"] == "10.29.0.109"
     assert "bmc-cmp9" in {*secret_names(cluster)} - {*secret_names(without)}
     assert design.resources == work_out(without).resources

@@ -3,6 +3,7 @@
 import asyncio
 import dataclasses
 import hashlib
+import re
 import time
 from collections.abc import Mapping, Sequence
 
@@ -46,6 +47,7 @@ class World:
         self.off: set[str] = set()
         self.silent: set[str] = set()
         """Where nova-compute starts, but never registers itself."""
+        self.texts, self.domains = {}, {}
         self.database = True
         self.hypervisors: dict[str, bool] = {}
         self.mapped: frozenset[str] = frozenset()
@@ -54,7 +56,8 @@ class World:
         assert request.addresses
         if name in self.off:
             raise Unreachable("no answer", where=name, todo="Switch it on.")
-        return self.states[name]
+        lines = {each for each in request.lines if re.search(each[1], self.texts.get((name, each[0]), ""), re.M)}
+        return dataclasses.replace(self.states[name], lines=lines)
 
     async def inspect_hosts(self, _hosts: Hosts, requests: Mapping[str, Request]) -> dict[str, HostState | HostError]:
         assert all(request.hypervisors for request in requests.values())
@@ -80,6 +83,7 @@ class Machine:
         self.world.states[self.name] = dataclasses.replace(self.world.states[self.name], **changes)  # type: ignore[arg-type]
 
     async def put(self, path: str, content: bytes, *, mode: int, owner: str = "root", group: str = "root") -> None:
+        self.world.texts[self.name, path] = content.decode()
         file = FileState(hashlib.sha256(content).hexdigest(), mode, owner, group)
         self.change(files={**self.world.states[self.name].files, path: file})
 
@@ -91,6 +95,8 @@ class Machine:
         assert COMPUTE in blocked
 
     async def run(self, *argv: str, **_: object) -> Answer:
+        if argv[0] == "virsh":
+            return Answer(0, self.world.domains.get(self.name, ""), "", 0.0)
         if argv[0] == "nova-manage":
             self.world.mapped |= self.world.hypervisors.keys()
         elif argv[0] == "apt-get":
@@ -250,3 +256,16 @@ def test_working_nodes_restart_one_after_the_other_until_one_fails(world: World,
 
 def test_batches() -> None:
     assert [len(each) for each in compute_nodes.batches([str(each) for each in range(30)])] == [1, 6, 6, 6, 6, 5]
+
+
+@pytest.mark.parametrize("cmp2", ["has a server", "is off", "is empty"])
+def test_all_nodes_change_the_store_of_disks_or_none(world: World, cmp2: str) -> None:
+    apply(world)
+    for name in world.states:
+        in_ceph = world.texts[name, "/etc/nova/nova.conf"] + "images_type = rbd\n"
+        asyncio.run(Machine(world, name).put("/etc/nova/nova.conf", in_ceph.encode(), mode=0o640))
+    world.domains = {"cmp2": "instance-00000001\n"} if cmp2 == "has a server" else {}
+    world.off = {"cmp2"} if cmp2 == "is off" else set()
+    failures = apply(world).failures
+    unchanged = {name for name in world.states if "= rbd" in world.texts[name, "/etc/nova/nova.conf"]}
+    assert unchanged == failures.keys() == (set() if cmp2 == "is empty" else {"cmp1", "cmp2"})

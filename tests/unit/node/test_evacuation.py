@@ -31,13 +31,13 @@ class Cloud:
     TAKES, BOOT = 15, 20
 
     def __init__(self, **servers):
-        self.now, self.settings = time.time(), {"after": 10, "at_most": 1, "shared_disks": True, "racks": {}}
+        self.now, self.settings = time.time(), {"after": 10, "at_most": 1, "racks": {}}
         usual = {HOST: "cmp1", STATE: "active", TASK: None, "metadata": {}, "image": "i", "flavor": {"ephemeral": 0}}
         self.records = {
             name: usual | {"id": name, "action": "evacuate"} | own for name, own in (servers or {"a": {}}).items()
         }
         self.nodes = {name: {"host": name, "state": "up", "zone": "z"} for name in NODES}
-        self.free, self.server_groups = dict.fromkeys(NODES, 100), []
+        self.free, self.server_groups, self.shared = dict.fromkeys(NODES, 100), [], set(NODES)
         self.pings, self.moves, self.switched = Pings(dict.fromkeys(NODES, ())), [], []
         self.cut, self.mute, self.broken = set(), set(), set()
         self.up_at, self.has_started, self.running = 0, True, set(self.records)
@@ -103,6 +103,9 @@ class Cloud:
 
     def services(self):
         return {name: dict(each) for name, each in self.nodes.items()}
+
+    def with_shared_disks(self):
+        return self.shared
 
     def groups(self):
         return self.server_groups
@@ -179,7 +182,7 @@ def test_some_servers_wait_and_the_others_move_by_priority():
         private={"image": "", "encrypted": True},
         out={"image": "", "metadata": {OPT_OUT: "No"}},
     )
-    cloud.settings["shared_disks"] = False
+    cloud.shared.remove("cmp1")
     found = protection.interpret({"problems": [], "servers": survey(cloud.settings, cloud, cloud.pings, lambda _: "")})
     assert found.summary.startswith("2 of 7 running servers survive")
     assert found.warnings[0].endswith(

@@ -1,10 +1,17 @@
 """Planned work on a compute node, with the model of Nova."""
 
+import asyncio
+import subprocess
+import uuid
+from types import SimpleNamespace
+
 import pytest
 
+from quorate.errors import HostError, Refused
 from quorate.node.evacuation.nova import HOST, STATE, TASK
 from quorate.node.shared.errors import Failed
 from quorate.node.tasks import maintenance
+from quorate.operations import draining
 
 from .test_evacuation import Cloud
 
@@ -57,3 +64,30 @@ def test_the_end_enables_no_node_that_an_operator_has_disabled(reason):
         cloud.disable(cloud.nodes["cmp1"], reason)
     maintenance.drain(cloud, "cmp1", [])
     assert maintenance.end(cloud, "cmp1").get("reason") == cloud.stage == reason
+
+
+def test_a_server_that_runs_in_the_state_error_fails_the_work(monkeypatch):
+    server = str(uuid.uuid4())
+    cloud = Migrating(**{server: {}})
+
+    class ThisMachine:
+        async def host(self, _name):
+            return self
+
+        async def run(self, *argv):
+            return SimpleNamespace(stdout=await asyncio.to_thread(subprocess.check_output, argv, text=True))
+
+    async def ask(_self, action, _todo, tried=()):
+        return maintenance.look(cloud, "cmp1") if action == "look" else maintenance.drain(cloud, "cmp1", tried)
+
+    monkeypatch.setattr(draining.Hypervisor, "_ask", ask)
+    hypervisor = draining.Hypervisor(None, ThisMachine(), "cmp1", maintenance.REASON)
+    qemu = ["/usr/bin/qemu-system-x86_64", "-c", "read line", "-uuid", server]
+    with subprocess.Popen(qemu, executable="sh", stdin=subprocess.PIPE):
+        work = asyncio.run(hypervisor.drain())
+        cloud.records[server][STATE] = "error"
+        with pytest.raises(HostError, match=f"still run here: .*{server}"):
+            asyncio.run(work.do(print))
+        with pytest.raises(Refused, match=f"{server} runs, but"):
+            asyncio.run(hypervisor.drain())
+    asyncio.run(hypervisor.drain())

@@ -36,6 +36,20 @@ def test_a_domain_of_libvirt_is_read() -> None:
 
 
 @pytest.mark.parametrize(
+    ("disk", "is_local"),
+    [
+        ("<disk type='file' device='disk'/>", True),
+        ("<disk type='block' device='disk'/>", True),
+        ("<disk type='network' device='disk'/>", False),
+        ("<disk type='block' device='disk'><serial>v1</serial></disk>", False),
+        ("<disk type='file' device='cdrom'/>", False),
+    ],
+)
+def test_a_local_disk_is_recognised(disk: str, is_local: bool) -> None:
+    assert domains.has_local_disk(XML.replace("</devices>", f"{disk}</devices>")) == is_local
+
+
+@pytest.mark.parametrize(
     ("records", "reality", "kinds"),
     [
         (AGREEING, real(WEB), []),
@@ -46,6 +60,7 @@ def test_a_domain_of_libvirt_is_read() -> None:
         (replace(AGREEING, servers={"s1": ACTIVE._replace(host=None)}), real(WEB), ["moved-server"]),
         (replace(AGREEING, servers={"s1": ACTIVE._replace(task="rebooting")}), real(WEB), ["busy-server"]),
         (AGREEING, real(replace(WEB, volumes={"v2": "vdb"})), ["newer-attachment", "deleted-attachment"]),
+        (replace(AGREEING, volumes={}), real(WEB), ["unknown-volume"]),
         (AGREEING, real(replace(WEB, ports=["p2"])), ["newer-port", "deleted-port"]),
     ],
 )

@@ -40,6 +40,7 @@ class Nova:
         self._cloud, self._password = Cloud({**settings, "patience": patience}), password
         self._volumes: dict[str, tuple[float, bool]] = {}
         """When Cinder was asked about each, and whether it is encrypted."""
+        self._hosts: dict[str, str] = {}
 
     def services(self) -> dict[str, Record]:
         """Those of compute nodes, by host."""
@@ -71,6 +72,18 @@ class Nova:
     def hypervisors(self) -> dict[str, str]:
         """The hosts, by their UUIDs in Placement."""
         return {each["id"]: each["service"]["host"] for each in self._list("os-hypervisors/detail")["hypervisors"]}
+
+    def with_shared_disks(self) -> set[str]:
+        """The hosts that have reported that none of their servers has a local disk."""
+        try:
+            providers = self.placement(f"resource_providers?required={stages.SHARED_DISKS}")["resource_providers"]
+        except Rejected as error:
+            if error.status != HTTPStatus.BAD_REQUEST:  # no node has created the trait
+                raise
+            return set()
+        if any(each["uuid"] not in self._hosts for each in providers):
+            self._hosts = self.hypervisors()
+        return {self._hosts[each["uuid"]] for each in providers if each["uuid"] in self._hosts}
 
     def groups(self) -> list[Record]:
         """The server groups of all projects."""
@@ -125,5 +138,5 @@ class Nova:
                 if error.status != HTTPStatus.UNAUTHORIZED:
                     raise
         self._cloud.token = ""
-        self._cloud.log_in(self._password, "nova", "service")
+        self._cloud.log_in(self._password, *stages.ACCOUNT)
         return self._cloud.ask(service, method, path, body, version)[1]

@@ -198,7 +198,8 @@ class Recovery:
         # For each list of servers, Nova also asks Neutron. That would delay the evacuations.
         if evacuations != before or time.monotonic() > until or not any(each.under_way for each in found):
             own = (each for each in self._nova.servers(host=name) if each.get(HOST) == name)
-            found = [Server(each, self._settings["shared_disks"], evacuations.get(each["id"], ())) for each in own]
+            is_shared = name in self._nova.with_shared_disks()
+            found = [Server(each, is_shared, evacuations.get(each["id"], ())) for each in own]
             self._listed[name] = time.monotonic() + PAUSE, evacuations, found
         return found
 

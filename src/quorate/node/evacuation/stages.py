@@ -21,3 +21,8 @@ CLAIM_LIMIT = 60
 """Seconds after which an evacuation that has reached no target may be repeated."""
 OVERDUE = 12
 """Seconds after which a report of nova-compute is overdue. It sends one every 10 s, through any controller."""
+
+ACCOUNT = ("nova", "service")
+"""The user and the project that request automatic evacuations."""
+SHARED_DISKS = "CUSTOM_QUORATE_SHARED_DISKS"
+"""The trait of a node whose servers have no local disk (`patches.shared_disks`)."""

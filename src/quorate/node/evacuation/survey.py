@@ -22,6 +22,7 @@ def survey(settings: Record, nova: Nova, pings: Pings, test: Callable[[str], str
         name: each for name, each in services.items() if (each["status"], each.get("state")) == ("enabled", "up")
     }
     resources = room.read(nova, targets, every, groups)  # before the BMCs, so a retry logs in to none
+    shared = nova.with_shared_disks()
     running = [each for each in every if each[STATE] == "active"]
     answering = [name for name in pings.missed if pings.answers(name)]
     with ThreadPoolExecutor(AT_ONCE) as pool:
@@ -40,7 +41,7 @@ def survey(settings: Record, nova: Nova, pings: Pings, test: Callable[[str], str
         return "no other node is up" if targets.keys() <= {name} else ""
 
     reasons = {
-        each["id"]: servers.Server(each, settings["shared_disks"]).obstacle or of_node(each[HOST]) for each in running
+        each["id"]: servers.Server(each, each[HOST] in shared).obstacle or of_node(each[HOST]) for each in running
     }
     for member in (member for each in groups if each["policy"] == "affinity" for member in each["members"]):
         if reasons.get(member) == "":  # Nova accepts only the group's present node

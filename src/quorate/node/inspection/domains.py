@@ -1,6 +1,7 @@
 """Lists the servers that libvirt has on this compute node, as JSON on stdout. Changes nothing."""
 
 import json
+import math
 import re
 import subprocess
 import xml.etree.ElementTree as ET
@@ -36,6 +37,22 @@ def describe(document: str) -> "dict[str, Any] | None":
     }
 
 
+def has_local_disk(document: str) -> bool:
+    """Whether a server of Nova has a disk that is neither a volume nor in a network store."""
+    domain = ET.fromstring(document)  # noqa: S314  libvirt has written it
+    disks = domain.iterfind("devices/disk[@device='disk']") if NAME.fullmatch(domain.findtext("name", "")) else ()
+    return any(disk.get("type") != "network" and not disk.findtext("serial") for disk in disks)
+
+
+def sizes(server: "dict[str, Any]") -> dict[str, int]:
+    """The GiB of a running server's volumes. They are rounded up, because encryption takes some space."""
+    if not server["is_running"] or not server["volumes"]:
+        return {}
+    stats = dict(re.findall(r"block\.(\d+\.\w+)=(.*)", virsh("domstats", "--block", "--nowait", server["id"])))
+    capacities = {stats[key]: stats.get(key.replace("name", "capacity"), 0) for key in stats if key.endswith(".name")}
+    return {volume: math.ceil(int(capacities.get(device, 0)) / 2**30) for volume, device in server["volumes"].items()}
+
+
 if __name__ == "__main__":
     described = (describe(virsh("dumpxml", each)) for each in virsh("list", "--all", "--uuid").split())
-    print(json.dumps([each for each in described if each]))
+    print(json.dumps([each | {"sizes": sizes(each)} for each in described if each]))

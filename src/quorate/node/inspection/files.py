@@ -29,6 +29,11 @@ def read(path: str) -> str:
         return ""
 
 
+def has_line(path: str, pattern: str) -> bool:
+    """Whether a regular expression matches a line of a file."""
+    return bool(re.search(pattern, read(path), re.MULTILINE))
+
+
 def entries(folder: str) -> list[str]:
     """The names in a folder; none if it can't be read."""
     try:

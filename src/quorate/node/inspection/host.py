@@ -25,6 +25,7 @@ Request, each key optional:
     mountpoints: folders where a file system should be mounted
     folders: folders, for the names in them
     texts: small files
+    lines: pairs of a path and a pattern, for files whose secrets must stay on the host
     broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster and its streams
     galera: ADDRESS:PORT of `galera.state`, for the state of this host's server, and the data that it has set aside
     router: ADDRESS:PORT of a service whose clients HAProxy sends to one server, to find out to which
@@ -166,6 +167,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "own": files.own(request.get("own", ())),
         "unreachable": {each: why for each in request.get("servers", ()) if (why := connection_error(each))},
         "folders": {path: entries(path) for path in request.get("folders", ())},
+        "lines": [each for each in request.get("lines", ()) if files.has_line(*each)],
         "texts": {path: read(path)[:LARGEST_TEXT] for path in request.get("texts", ()) if os.path.isfile(path)},
     }
     if "links" in results:

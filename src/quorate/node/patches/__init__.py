@@ -19,9 +19,12 @@ compute_record      keeps nova-compute in agreement with a restored database
 fenced_nodes        keeps the servers of a fenced compute node from running twice
 evacuation_records  lets only one target claim an evacuation, and revokes stalled ones
 evacuation_target   removes a server whose evacuation was interrupted
+shared_disks        keeps an automatic evacuation from replacing a server's disk
+stale_calls         refuses queued calls for a server that has left
 crashed_servers     restarts a server whose QEMU has crashed
 network_api         Neutron's API, loaded once for all its processes
 network_workers     Neutron's other programs, loaded once for all of them
+metadata_agent      Neutron's metadata agent, with stricter handling of requests
 guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver
 ovn_sync            makes OVN's database equal to Neutron's after a restore
 volume_backups      cinder-backup, which keeps trying to set up its store

@@ -21,7 +21,9 @@ from quorate.node.patches import (
     evacuation_target,
     fenced_nodes,
     neutron_retries,
+    shared_disks,
     snapshot_locations,
+    stale_calls,
 )
 
 command = import_module("nova.cmd.compute")
@@ -61,7 +63,7 @@ def connection(self: Any) -> Any:
 
 report.SchedulerReportClient = placement
 host.get_connection = connection
-for patch in (neutron_retries, compute_identity, compute_record, snapshot_locations):
+for patch in (neutron_retries, compute_identity, compute_record, snapshot_locations, shared_disks, stale_calls):
     patch.install()
 fenced_nodes.bar_start()
 if os.environ.get("QUORATE_EVACUATE"):

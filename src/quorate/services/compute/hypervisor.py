@@ -44,6 +44,7 @@ CONTROLLER_CONFIG = "/etc/nova/compute/nova.conf"
 """That of nova-compute on a controller."""
 CONTROLLER_MEMORY = 6 << 30
 """The default of `reserved_memory` on a controller, for each step of `Cluster.size`."""
+METADATA_PROGRAM = "/usr/lib/quorate/neutron-ovn-metadata-agent"
 METADATA_CONFIG = "/etc/neutron/neutron_ovn_metadata_agent.ini"
 SHARED = ("service_user", "placement", "glance", "cinder", "oslo_concurrency", "oslo_messaging_notifications")
 """Sections of nova.conf that are the same on controllers. All others are for programs that use the database, and
@@ -116,6 +117,7 @@ def _files(host: str, own: tuple[File, ...], cluster: Cluster) -> tuple[File, ..
             (COMPUTE_UNIT.format(config=config(host, cluster)) + (WITH_RECOVERY if cluster.evacuation else ""),),
             restarts=(COMPUTE,),
         ),
+        launcher(METADATA_PROGRAM, "patches/metadata_agent", restarts=(METADATA,)),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster, folder)), mode=0o600, restarts=(METADATA,)),
         File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT.format(folder=folder),), restarts=(METADATA,)),
     )
@@ -238,7 +240,7 @@ Type=exec
 WorkingDirectory=/var/lib/neutron
 RuntimeDirectory={{folder}}
 RuntimeDirectoryPreserve=yes
-ExecStart=/usr/bin/neutron-ovn-metadata-agent --config-file {METADATA_CONFIG}
+ExecStart={METADATA_PROGRAM} --config-file {METADATA_CONFIG}
 Restart=always
 RestartSec=5
 # Its proxies continue while it restarts.

@@ -11,7 +11,6 @@ from quorate.hosts import Hosts
 from quorate.hosts.facts import Request
 from quorate.progress import Say
 from quorate.services import block_storage, image
-from quorate.services.blocks import ceph
 from quorate.services.compute import hypervisor
 from quorate.steps.data.databases import sql_states, why_no_sql
 from quorate.steps.host.files import WriteFile
@@ -60,8 +59,6 @@ class KeepStore:
     host: str
     store: Store
     file: WriteFile
-    uses_ceph: bool
-    """Whether the cluster file gives this use to its section `ceph`."""
     phase: ClassVar[Phase] = Phase.STORES
 
     @property
@@ -69,40 +66,39 @@ class KeepStore:
         """The change."""
         return f"verify that no {self.store.use} stay behind in another store"
 
+    @property
+    def _wants_ceph(self) -> bool:
+        return bool(re.search(self.store.in_ceph, self.file.content.decode(errors="replace"), re.MULTILINE))
+
     def requests(self) -> Mapping[str, Request]:
-        """The service's configuration, and that for Ceph."""
-        return {self.host: Request(files=frozenset({self.file.path, ceph.configuration(self.store.use)}))}
+        """The store in the service's present configuration."""
+        return {self.host: Request(lines=frozenset((self.file.path, each) for each in (OURS, self.store.in_ceph)))}
+
+    def is_new(self, view: View) -> bool:
+        """Whether Quorate hasn't configured the service on this host yet."""
+        return (self.file.path, OURS) not in view[self.host].lines
 
     def differs(self, view: View) -> str | None:
-        """Due before the configuration changes on a host that gets or loses its settings for Ceph."""
-        files = view[self.host].files
-        had_ceph = files.get(ceph.configuration(self.store.use)) is not None
-        if had_ceph == self.uses_ceph or files.get(self.file.path) is None or not self.file.differs(view):
+        """Due before the configuration names another store."""
+        if self.is_new(view) or ((self.file.path, self.store.in_ceph) in view[self.host].lines) == self._wants_ceph:
             return None
-        return "Ceph is new" if self.uses_ceph else "Ceph was in use"
+        return "Ceph is new" if self._wants_ceph else "Ceph was in use"
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
-        """Raises Refused if the store changes, and has data or can't be asked."""
+        """Raises Refused if the store has data or can't be asked."""
         host = await hosts.host(self.host)
-
-        async def has(pattern: str) -> bool:
-            return not (await host.run("grep", "-Eq", pattern, self.file.path, check=False)).status
-
-        is_wanted = bool(re.search(self.store.in_ceph, self.file.content.decode(errors="replace"), re.MULTILINE))
-        if not await has(OURS) or await has(self.store.in_ceph) == is_wanted:
-            return
         if not self.store.query:
             listed = await host.run("virsh", "--connect", "qemu:///system", "list", "--all", "--name")
         elif server := next(iter(sql_states(view)), None):
             listed = await (await hosts.host(server)).run("mariadb", "-N", "-e", self.store.query)
         else:
-            raise self._refusal(f"it may have {self.store.use}: {why_no_sql(view)}", is_wanted)
+            raise self._refusal(f"it may have {self.store.use}: {why_no_sql(view)}")
         if count := len(listed.stdout.split()):
-            raise self._refusal(f"it has {self.store.use}: {count}", is_wanted)
+            raise self._refusal(f"it has {self.store.use}: {count}")
 
-    def _refusal(self, reason: str, to_ceph: bool) -> Refused:
+    def _refusal(self, reason: str) -> Refused:
         return Refused(
-            f"the store would change {'to' if to_ceph else 'from'} Ceph, but {reason}",
+            f"the store would change {'to' if self._wants_ceph else 'from'} Ceph, but {reason}",
             where=self.host,
             means="Quorate moves no data, so it would be out of reach. The service keeps its settings.",
             todo=f"Write the present {self.store.key} in the cluster file, or delete these {self.store.use} first.",
@@ -114,4 +110,4 @@ def store_steps(cluster: Cluster, steps: Iterable[Step]) -> Iterator[KeepStore]:
     for step in steps:
         for store in STORES:
             if isinstance(step, WriteFile) and step.path == (store.config or hypervisor.config(step.host, cluster)):
-                yield KeepStore(step.host, store, step, store.use in cluster.ceph_uses)
+                yield KeepStore(step.host, store, step)

@@ -1,0 +1,67 @@
+"""Attachments and sizes after the restore of one database, in a real MariaDB."""
+
+import asyncio
+
+import pytest
+from tests import mariadb
+
+from quorate.reconcile import records, volumes
+from quorate.reconcile.reality import Domain, Reality
+from quorate.reconcile.records import ATTACHMENTS, CINDER_ATTACHMENTS, VOLUMES, Attachment, Records, Sql, Volume
+
+CINDER = (VOLUMES, CINDER_ATTACHMENTS)
+TABLES = f"""
+CREATE OR REPLACE DATABASE nova; CREATE OR REPLACE DATABASE cinder;
+CREATE TABLE nova.block_device_mapping (instance_uuid TEXT, volume_id TEXT, attachment_id TEXT, deleted INT);
+CREATE TABLE cinder.volumes (id TEXT, display_name TEXT, status TEXT, attach_status TEXT, size INT, deleted BOOL);
+CREATE TABLE cinder.volume_attachment (id CHAR(36) PRIMARY KEY, deleted BOOL, created_at DATETIME, deleted_at DATETIME,
+    {" TEXT, ".join(Attachment._fields)} TEXT);
+INSERT nova.block_device_mapping VALUES ('s1', 'v1', 'of-nova', 0);
+INSERT cinder.volumes VALUES ('v1', 'data', 'in-use', 'attached', 1, 0);
+INSERT cinder.volume_attachment SET id = 'of-cinder', deleted = 0, instance_uuid = 's1', volume_id = 'v1',
+    attach_status = 'attached', attached_host = 'cmp1';
+"""
+MOVED = Attachment("s1", "v1", attached_host="cmp2", connector="""{"host": "it's \\\\ cmp2"}""")
+
+
+@pytest.fixture(scope="module")
+def sql():
+    with mariadb.running() as server:
+        yield Sql(server, str(server.socket))
+
+
+def corrected(sql, restored, now, before="", **domains):
+    async def work():
+        await sql.run(TABLES + before)
+        sources = records.sources(sql, (ATTACHMENTS, *CINDER))
+        then, real = await records.read(sources), Reality(domains, frozenset())
+        found = (*volumes.attachments(then, now, restored), *volumes.sizes(then, now, real, restored))
+        await sql.run("".join(each.statements for each in found))
+        return await records.read(sources)
+
+    return asyncio.run(work())
+
+
+def test_a_restored_cinder_gets_the_attachment_of_a_server_that_has_moved(sql):
+    assert corrected(sql, CINDER, Records(cinder_attachments={"of-nova": MOVED})).cinder_attachments == {
+        "of-nova": MOVED
+    }
+
+
+@pytest.mark.parametrize(
+    "before", ["", "DELETE FROM cinder.volume_attachment; UPDATE cinder.volumes SET status = 'available';"]
+)
+def test_that_needs_no_present_database_of_cinder(sql, before):
+    after = corrected(sql, CINDER, Records(), before)
+    assert ([*after.cinder_attachments], after.volumes["v1"].status) == (["of-nova"], "in-use")
+
+
+def test_a_restored_nova_gets_the_attachment_of_cinder(sql):
+    after = corrected(sql, [ATTACHMENTS], Records())
+    assert [*after.attachment_ids.values()] == [*after.cinder_attachments] == ["of-cinder"]
+
+
+def test_an_extended_volume_keeps_its_size(sql):
+    assert corrected(sql, CINDER, Records(volumes={"v1": Volume("", "in-use", 2)})).volumes["v1"].size == 2
+    server = Domain("s1", "web", "cmp1", 1, True, sizes={"v1": 3})
+    assert corrected(sql, CINDER, Records(), s1=server).volumes["v1"].size == 3
