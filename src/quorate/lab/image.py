@@ -2,6 +2,9 @@
 
 In the cache an image is identified by a hash of everything that it is built from. A new one is built only if something
 of that changes.
+
+Only the base is built from nothing. Every other image begins as a copy of the largest cached one that has no other
+packages, and gets the rest. So no image needs another one later.
 """
 
 import functools
@@ -9,6 +12,7 @@ import hashlib
 import json
 import os
 import shutil
+import time
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from shlex import quote
@@ -47,8 +51,10 @@ POSTPONE = """#!/bin/sh
 exec /usr/bin/py3compile.real "$@"
 """
 DIVERT = 'chroot "$1" dpkg-divert --quiet --divert /usr/bin/py3compile.real'
-COMPILE = "[ ! -e /usr/bin/python3 ] || python3 -m compileall -qq -j 0 /usr/lib/python3/dist-packages || true"
+COMPILE = "[ ! -e /usr/bin/python3 ] || python3 -m compileall -qq -j0 -x /tests/ /usr/lib/python3/dist-packages || true"
 """Python also runs modules that can't be compiled, so errors don't matter."""
+CONTENT = "packages.json"
+"""Beside an image from which others can begin."""
 
 
 def build(kernel: Kernel | None, packages: tuple[str, ...], offline: tuple[str, ...]) -> Path:
@@ -72,7 +78,14 @@ def build_all(wanted: Mapping[str, tuple[Kernel | None, SoftwareSpec]], say: Say
     recipes = {name: (kernel, each.packages, each.offline) for name, (kernel, each) in wanted.items()}
     if missing := {recipe for recipe in recipes.values() if not is_cached(*recipe)}:
         say(f"building {len(missing)} of them, once: takes one to six minutes")
-        in_parallel([functools.partial(build, *recipe) for recipe in missing])
+        began = time.monotonic()
+
+        def one(recipe: tuple[Kernel | None, tuple[str, ...], tuple[str, ...]]) -> None:
+            build(*recipe)
+            names = ", ".join(name for name, each in recipes.items() if each == recipe)
+            say(f"image of {names}: {time.monotonic() - began:.1f} s")
+
+        in_parallel([functools.partial(one, recipe) for recipe in missing])
     return {name: build(*recipe) for name, recipe in recipes.items()}
 
 
@@ -93,17 +106,21 @@ def _build(folder: Path, kernel: Kernel | None, packages: tuple[str, ...], offli
     _write(overlay / "etc/quorate-lab/init", INIT, 0o755)
     _write(overlay / "etc/systemd/system-preset/00-quorate-lab.preset", PRESET)
     _write(overlay / "py3compile", POSTPONE, 0o755)
-    postpone = [f"{DIVERT} --no-rename --add /usr/bin/py3compile", f"copy-in {quote(f'{overlay}/py3compile')} /usr/bin"]
-    excluded = ["doc", "man", "locale", "info"]
     require("mmdebstrap")
+    hooks = [*_hooks(overlay, kernel, offline)]
+    if kernel or packages or offline:
+        run("cp", "--archive", "--reflink=auto", _parent(packages), tree)
+        for each in ("dev", "etc/apt/sources.list", "etc/resolv.conf"):  # mmdebstrap makes them for the present host
+            run("rm", "-rf", "--one-file-system", tree / each)
+        options = ["--variant=custom", "--skip=check/empty"]
+        hooks[:0] = _installation(overlay, packages) if packages else ()
+    else:
+        options = ["--variant=apt", f"--include={','.join(BASE)}", '--aptopt=APT::Install-Recommends "false"']
+        options += [f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in ("doc", "man", "locale", "info")]
+    options += [f"--customize-hook={hook}" for hook in hooks]
     run_long(
         # An interrupted build is discarded, so dpkg needs no flush after each file.
-        ["env", "DPKG_FORCE=unsafe-io", "mmdebstrap", "--variant=apt", "--include=" + ",".join([*BASE, *packages])]
-        + [f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in excluded]
-        + ['--aptopt=APT::Install-Recommends "false"']
-        + [f"--essential-hook={hook}" for hook in postpone]
-        + [f"--customize-hook={hook}" for hook in _hooks(overlay, kernel, offline)]
-        + [SUITE, tree],
+        ["env", "DPKG_FORCE=unsafe-io", "mmdebstrap", *options, SUITE, tree],
         folder / "build.log",
         todo="check that this host reaches Debian's archive, then run the same command again",
     )
@@ -115,13 +132,29 @@ def _build(folder: Path, kernel: Kernel | None, packages: tuple[str, ...], offli
         shutil.rmtree(tree)
     else:
         folder.chmod(0o700)  # the tree has programs with the setuid bit, and gets no updates
+        if not offline:
+            (folder / CONTENT).write_text(json.dumps(packages))
         os.sync()
+
+
+def _parent(packages: tuple[str, ...]) -> Path:
+    """The image from which one with these packages begins."""
+    known = (tuple(json.loads(file.read_text())) for file in root().glob(f"images/[!.]*/{CONTENT}"))
+    fitting = (each for each in known if {*each} <= {*packages} and is_cached(None, each, ()))
+    return build(None, max(fitting, key=len, default=()), ())
+
+
+def _installation(overlay: Path, packages: tuple[str, ...]) -> Iterator[str]:
+    """The commands that add packages to a copy of an image."""
+    yield f"{DIVERT} --rename --add /usr/bin/py3compile"
+    yield f"copy-in {quote(f'{overlay}/py3compile')} /usr/bin"
+    yield f'chroot "$1" apt-get install --yes {" ".join(map(quote, packages))}'
+    yield f'rm "$1/usr/bin/py3compile" && {DIVERT} --rename --remove /usr/bin/py3compile'
+    yield f'chroot "$1" sh -c {quote(COMPILE)}'
 
 
 def _hooks(overlay: Path, kernel: Kernel | None, offline: tuple[str, ...]) -> Iterator[str]:
     """The commands after the installation. `$1` is the root folder of the image."""
-    yield f'rm "$1/usr/bin/py3compile" && {DIVERT} --rename --remove /usr/bin/py3compile'
-    yield f'chroot "$1" sh -c {quote(COMPILE)}'
     yield f"copy-in {quote(f'{overlay}/etc/quorate-lab')} {quote(f'{overlay}/etc/systemd')} /etc"
     if kernel:
         yield f'mkdir -p "$1/usr/lib/modules" && cp -a {quote(str(kernel.modules))} "$1/usr/lib/modules/"'
