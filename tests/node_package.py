@@ -6,6 +6,7 @@ from quorate.node import shipping
 from quorate.services.blocks import node_programs
 
 NO_PATCH = "def install():\n    pass\n"
+COLD = {"patches/warm_start": "def prepare(project):\n    pass\n"}
 
 
 def write_modules(folder, name, replaced=None):

@@ -1,5 +1,6 @@
 """The entry point of `quorate`. Only this module turns errors into messages and exit statuses."""
 
+import gc
 import importlib
 import os
 import sys
@@ -102,13 +103,24 @@ def _wanted() -> str:
     return next((word for word in words if not word.startswith("-")), "--help")
 
 
+def _loaded() -> typer.Typer:
+    """The commands. Their modules leave nearly no garbage, so collections would only delay the start and the exit."""
+    gc.disable()
+    try:
+        return commands(_wanted())
+    finally:
+        if not gc.get_freeze_count():
+            gc.freeze()
+        gc.enable()
+
+
 def main() -> None:
     """Runs a command; exit status 2 for bad input, 1 for failure, 130 when interrupted."""
     end_like_ctrl_c()
     if not sys.warnoptions:
         warnings.simplefilter("ignore")  # they are for programmers: -W or PYTHONWARNINGS shows them
     try:
-        commands(_wanted())()
+        _loaded()()
     except QuorateError as error:
         show(error)
         sys.exit(error.exit_status)

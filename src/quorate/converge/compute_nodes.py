@@ -30,6 +30,7 @@ from quorate.hosts.turns import in_turns
 from quorate.hosts.waiting import until
 from quorate.progress import Progress, Say
 from quorate.services import compute
+from quorate.services.blocks import node_programs
 from quorate.services.compute.hypervisor import COMPUTE
 from quorate.services.database import mariadb
 from quorate.services.identity import ADMIN_SECRET
@@ -94,7 +95,7 @@ class Register:
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Runs Nova's own command. Two at a time would try to add the same host."""
         host, command = await hosts.host(self.controllers[0]), ("nova-manage", "cell_v2", "discover_hosts")
-        as_user = ("runuser", "--user", "nova", "--")
+        as_user = node_programs.as_user("nova")
         await locks.run_locked(host, "nova-hosts", *command, "--by-service", under=as_user, timeout=REGISTER_TIMEOUT)
 
 

@@ -36,6 +36,7 @@ mon_warn_on_pool_no_redundancy = false
 mon_data_avail_crit = 1
 mon_data_avail_warn = 2
 mgr_initial_modules =
+paxos_propose_interval = 0.1
 osd_pool_default_size = 1
 osd_pool_default_pg_num = 8
 osd_pool_default_pg_autoscale_mode = off
@@ -157,5 +158,6 @@ def _script(spec: CephSpec, fsid: uuid.UUID, addresses: list[str]) -> Iterator[s
     yield "ceph-mgr -i a"
     yield "ceph auth import -i /etc/ceph/users"
     for pool in map(shlex.quote, spec.pools):
-        yield f"ceph osd pool create {pool} && rbd pool init {pool}"
+        yield f'ceph osd pool create {pool} && rbd pool init {pool} & jobs="$jobs $!"'  # each waits for new maps
+    yield "for job in $jobs; do wait $job; done"
     yield f"touch /{READY}"

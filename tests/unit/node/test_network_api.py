@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from tests import uwsgi
-from tests.node_package import NO_PATCH, write_modules
+from tests.node_package import COLD, NO_PATCH, write_modules
 
 from quorate import node
 from quorate.cluster.loading import load
@@ -33,7 +33,7 @@ def test_the_program_is_loaded_once_and_each_process_connects(tmp_path: Path) ->
     for path, content in MODULES.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(content)
-    write_modules(tmp_path, "patches/network_api", {"patches/guest_resolvers": NO_PATCH})
+    write_modules(tmp_path, "patches/network_api", COLD | {"patches/guest_resolvers": NO_PATCH})
     (tmp_path / "entry.py").write_text(node.source("patches/network_api"))
     services = "{database: , messaging: , identity: , network: }"
     cluster = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {services}\n".encode(), "lab.yaml")

@@ -1,5 +1,9 @@
 """Entry points and corrections of OpenStack's programs, which run in their Python. See docs/patches.md.
 
+libraries           the patches that Python loads at its start
+import_hook         changes a library when a service imports it
+entry_points        lets stevedore list the installed plugins in one pass
+warm_start          lets an API parse its policy and compile its routes once
 broker_failover     lets OpenStack's services leave a broker whose host is off
 database_plugin     lets OpenStack's services wait for the database
 transactions        its part that continues a transaction after a failover

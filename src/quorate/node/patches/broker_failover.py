@@ -1,4 +1,4 @@
-"""Lets OpenStack's services leave a broker whose host is off. Python loads this file at its start, as `sitecustomize`.
+"""Lets OpenStack's services leave a broker whose host is off.
 
 After a failed attempt to connect, Kombu calls its client, and only then chooses the next broker. In that call
 oslo.messaging raises an exception if a consumer has waited for 5 s, which is also the timeout of an attempt. So a
@@ -10,8 +10,7 @@ Kombu is changed when a service imports it. An earlier import would come before 
 
 from __future__ import annotations
 
-import sys
-from importlib.machinery import PathFinder
+from quorate.node.patches.import_hook import after_import
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -37,23 +36,10 @@ def always_switch(connection: Any) -> None:
     connection._ensure_connection = ensure_connection
 
 
-class Finder:
-    """Finds Kombu's module as usual, and changes it as soon as it is loaded (`sys.meta_path`)."""
-
-    @staticmethod
-    def find_spec(name: str, path: Any, target: Any = None) -> Any:
-        """None for all other modules."""
-        spec: Any = PathFinder.find_spec(name, path, target) if name == MODULE else None
-        if spec:
-            load = spec.loader.exec_module
-
-            def exec_module(module: Any) -> None:
-                load(module)
-                always_switch(module.Connection)
-
-            spec.loader.exec_module = exec_module
-        return spec
+def install() -> None:
+    """Call this before Kombu is imported."""
+    after_import(MODULE, lambda module: always_switch(module.Connection))
 
 
-if __name__ == "sitecustomize":
-    sys.meta_path.insert(0, Finder)
+if __name__ == "sitecustomize":  # until `apply` has replaced the launcher of an earlier release
+    install()

@@ -17,7 +17,7 @@ from collections.abc import Callable
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches import fenced_nodes, neutron_retries
+from quorate.node.patches import fenced_nodes, neutron_retries, warm_start
 
 application = import_module(os.environ["QUORATE_NOVA_API"]).application
 hubs = import_module("eventlet.hubs")
@@ -58,6 +58,8 @@ for name in QUESTIONS:
     setattr(calls.ComputeAPI, name, if_host_is_up(getattr(calls.ComputeAPI, name)))
 neutron_retries.install()
 fenced_nodes.guard_evacuation()
+if os.environ["QUORATE_NOVA_API"].endswith("osapi_compute"):
+    warm_start.prepare("nova")
 uwsgi: Any = import_module("uwsgi")
 share = uwsgi.post_fork_hook  # `quorate.node.patches.shared_memory`
 uwsgi.post_fork_hook = separate

@@ -8,7 +8,7 @@ Here the program is loaded once, and each process only makes its connections.
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches import guest_resolvers
+from quorate.node.patches import guest_resolvers, warm_start
 
 callbacks = import_module("neutron_lib.callbacks.registry")
 events = import_module("neutron_lib.callbacks.events")
@@ -25,6 +25,7 @@ def load() -> Any:
     """Loads the application, and lets the plugins prepare what all processes share."""
     loaded = import_module("neutron.common.config").load_paste_app("neutron")
     callbacks.publish(resources.PROCESS, events.BEFORE_SPAWN, worker)
+    warm_start.prepare("neutron")
     return loaded
 
 

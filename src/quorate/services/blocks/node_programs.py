@@ -34,6 +34,11 @@ def code(name):
     return (*files, File(SWITCH, (switch,)))
 
 
+def as_user(name: str) -> tuple[str, ...]:
+    """The words before a command that runs as a service's user, with the patches of libraries."""
+    return ("runuser", "--user", name, "--", "env", f"PYTHONPATH={FOLDER}")
+
+
 def launcher(path: str, name: str, restarts: tuple[str, ...] = ()) -> File:
     """A file that runs a module of the package as its own code. It is executable if the module begins with `#!`.
 

@@ -37,6 +37,6 @@ def synchronise_ovn() -> Task:
 
 
 def _as_neutron(program: str, *options: str, text: str = "") -> Command:
-    user = ("runuser", "--user", "neutron", "--", "env", f"PYTHONPATH={node_programs.FOLDER}")
+    user = node_programs.as_user("neutron")
     python = ("python3", "-P", "-c", "import sys; _, text, *sys.argv = sys.argv; exec(text)", node.program(program))
     return Command((program, "--config-file", "/etc/neutron/neutron.conf", *options), (*user, *python), text)

@@ -18,6 +18,7 @@ from quorate.errors import HostError
 from quorate.hosts import CommandFailed, Hosts
 from quorate.hosts.facts import Login, Request, SqlState
 from quorate.progress import Say
+from quorate.services.blocks import node_programs
 from quorate.services.identity import ADMIN, ADMIN_SECRET
 from quorate.services.parts import Account, Endpoint, Schema
 from quorate.steps.data import databases
@@ -64,7 +65,7 @@ class BootstrapIdentity:
         """Runs Keystone's own command, which repairs all of this. It gets the password in its environment."""
         host = await hosts.host(self.host)
         command = ("keystone-manage", "bootstrap", "--bootstrap-region-id", self.region)
-        as_user = ("runuser", "--user", self.schema.user, "--")
+        as_user = node_programs.as_user(self.schema.user)
         request = {
             "argv": [*as_user, *command],
             "environment": {"OS_BOOTSTRAP_USERNAME": ADMIN, "OS_BOOTSTRAP_PASSWORD": self.login.password},

@@ -19,6 +19,7 @@ from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_host
 from quorate.node.inspection.sql import REVISIONS, UNFINISHED
 from quorate.progress import Say
+from quorate.services.blocks import node_programs
 from quorate.services.parts import Cell, Schema
 from quorate.steps import locks
 from quorate.steps.data.databases import (
@@ -91,7 +92,7 @@ class Migrate:
         await wait_for_joiners(hosts, self.candidates, say)
         if used := await self._mark_first_migration(server, heads, say):
             await self._stop_service(hosts, host, say)
-        as_user = ("runuser", "--user", self.schema.user, "--")
+        as_user = node_programs.as_user(self.schema.user)
         await locks.run_locked(host, name, *self.schema.migrate, under=as_user, timeout=MIGRATE_TIMEOUT)
         server = await wait_for_server(hosts, self.candidates, say)
         await server.run(*CLIENT, input=self._unmark)
@@ -208,7 +209,7 @@ class Fill:
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Runs the service's own command as its user."""
-        host, as_user = await hosts.host(self.host), ("runuser", "--user", self.schema.user, "--")
+        host, as_user = await hosts.host(self.host), node_programs.as_user(self.schema.user)
         await locks.run_locked(host, self.schema.name, *self.schema.fill, under=as_user, timeout=MIGRATE_TIMEOUT)
 
 
@@ -254,7 +255,7 @@ class RegisterCell:
         host, found = await hosts.host(self.host), sql.cells.get((self.cell.api_database, self.cell.name))
         command = (*self.cell.update, found[0]) if found else self.cell.create
         await self._outdate_readers(hosts)  # also before, in case of an interruption
-        await host.run(*command, under=("runuser", "--user", self.user, "--"), timeout=MIGRATE_TIMEOUT)
+        await host.run(*command, under=node_programs.as_user(self.user), timeout=MIGRATE_TIMEOUT)
         await self._outdate_readers(hosts)
 
     async def _outdate_readers(self, hosts: Hosts) -> None:
