@@ -21,11 +21,15 @@ from quorate.cluster.twin import twin
 from quorate.credentials.secrets import new_ceph_key
 from quorate.errors import InputError
 from quorate.lab import Lab, Nodes
+from quorate.lab.lab import require_root
 from quorate.lab.machine import Condition
+from quorate.lab.saved import SavedLab
 from quorate.lab.spec import BMC_SECONDS, FIRMWARE_SECONDS
 from quorate.proof.dependencies.damage import Damage
+from quorate.reconcile import pending
 from quorate.services.blocks import ceph
 from quorate.site import DEFAULT_FILE, Site, read_file
+from quorate.site.locks import locked_locally
 
 app = typer.Typer(help="Run a copy of the cluster on this machine, to test failures on.", no_args_is_help=True)
 
@@ -36,6 +40,10 @@ def register(commands: typer.Typer) -> None:
 
 
 NO_EFFECT = "no effect, everything that depends on it is redundant"
+STARTING = "The nodes are starting; `quorate status` shows when the cluster is ready."
+SAVED_STATE = ("secrets/*", "tls*/**/*", "backup-*", pending.FILE)
+"""The files of the state folder that must agree with the nodes. Backups and reports stay as they are."""
+SavedArgument = Annotated[str, typer.Argument(help="The name of the saved lab.", metavar="NAME")]
 NodeArgument = Annotated[str, typer.Argument(help="A node of the cluster file.", metavar="NODE")]
 NodesOption = Annotated[
     Nodes | None,
@@ -130,6 +138,42 @@ def down(file: ClusterFile = DEFAULT_FILE) -> None:
     lab = Lab(file.with_suffix(".quorate").absolute() / "lab")
     with progress().phase("Lab down"):
         lab.down()
+
+
+@app.command()
+def save(
+    name: SavedArgument,
+    file: ClusterFile = DEFAULT_FILE,
+    replace: Annotated[bool, typer.Option("--replace", help="Replace a saved lab of this name.")] = False,
+) -> None:
+    """Save a lab of containers, with its Ceph and secrets. All nodes lose their power, and start again."""
+    site = Site.open(file)
+    spec, saved = site.lab.spec, SavedLab(site.lab, name, SAVED_STATE)
+    if saved.folder.exists() and not replace:
+        raise InputError("this saved lab exists", where=str(saved.folder), todo="Use another name, or `--replace`.")
+    with locked_locally(site):
+        with progress().phase("Copy the disks"):
+            saved.save(site.path)
+        site.lab.up(spec, progress())
+    print(f"Saved in {saved.folder}. {STARTING}")
+
+
+@app.command()
+def restore(name: SavedArgument, file: ClusterFile = DEFAULT_FILE) -> None:
+    """Replace the lab with a saved one, and start it. The cluster file stays as it is."""
+    site = Site.open(file)
+    saved = SavedLab(site.lab, name, SAVED_STATE)
+    require_root()
+    with locked_locally(site):
+        with progress().phase("Copy the disks"):
+            replaced = saved.restore()
+        if replaced:
+            print(f"Files of the state folder had changed since. Their newer versions are in {replaced}.")
+        site.lab.up(site.lab.spec, progress())
+    clouds.write(site)
+    if saved.cluster_file.read_bytes() != read_file(file):
+        print(f"{file} has changed since. To go back, copy {saved.cluster_file} over it.")
+    print(f"Restored {name}. {STARTING}")
 
 
 @app.command()

@@ -3,6 +3,7 @@
 Other packages reach a lab node as they reach a real one: by SSH, and for fencing by IPMI or Redfish.
 
 lab                 the whole lab: start, status, failures, removal
+saved               saved copies of a lab of containers
 spec                the description of a lab and of its failures, as plain data
 software            the kernel and the images of one lab
 kernel              a User Mode Linux kernel that starts on this host (cached)

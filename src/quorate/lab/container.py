@@ -165,6 +165,9 @@ def remove_all(lab: Namespace, folder: Path) -> None:
     parents = [each / lab.name for each in HIERARCHIES if (each / lab.name).exists()]
     names = {path.name for parent in parents for path in parent.iterdir() if path.is_dir()}
     names |= {path.name.removeprefix(f"{lab.name}-") for path in lab.path.parent.glob(f"{lab.name}-*")}
+    for parent in parents:  # all at the same moment, so none reacts to the loss of another
+        with contextlib.suppress(FileNotFoundError, PermissionError):  # a kernel without that file
+            (parent / "cgroup.kill").write_text("1")
     for name in names:
         Container(name, folder / name, lab).kill()
     for parent in parents:

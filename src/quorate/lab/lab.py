@@ -82,6 +82,11 @@ class Lab:
         """The description of the lab."""
         return LabSpec.model_validate(self._read()["spec"])
 
+    @property
+    def images(self) -> set[Path]:
+        """The images in the cache that its machines start from."""
+        return set(self._built().images.values())
+
     def machine(self, name: str) -> Machine:
         """The machine of that name."""
         return Machine(self.spec, name, self.folder / name, self._memory, self.namespace)
@@ -92,7 +97,7 @@ class Lab:
 
     def enter(self) -> None:
         """Moves this process into the lab's network namespace."""
-        _require_root()
+        require_root()
         if not self.namespace.exists():
             raise LabError("the lab has no network, as after a reboot", where=str(self.folder), todo="`quorate lab up`")
         self.namespace.enter()
@@ -109,7 +114,7 @@ class Lab:
 
         Raises LabError.
         """
-        _require_root()
+        require_root()
         started: list[str] = []
         try:
             software = self._software(spec, progress)
@@ -127,7 +132,7 @@ class Lab:
                 for name, network in self.namespace.cut_links(spec):
                     say(f"{name}: reconnected to {network}")
                     self.namespace.connect(spec, name, network, True)
-                access.write(spec, self.folder, self.ssh_config)
+                access.write(spec, self.folder, self.ssh_config, self.namespace)
                 (self.folder / "hosts").write_text(names.table(os.uname().nodename, spec.names | spec.public_names))
                 claim(self._memory)
                 for machine in self.machines():
@@ -157,9 +162,9 @@ class Lab:
                 container.remove_all(self.namespace, self.folder)
             raise
 
-    def down(self) -> None:
-        """Ends all processes and removes all files of the lab, even if it is incomplete."""
-        _require_root()
+    def halt(self) -> None:
+        """Ends all processes of the lab, and removes its networks. The disks stay, so `up` can start it again."""
+        require_root()
         self._processors.kill()
         for file in self.folder.glob("*/bmc.process"):
             Process(file).kill()
@@ -169,6 +174,10 @@ class Lab:
         self._other_host.stop()
         if self.namespace.exists():
             run("ip", "netns", "delete", self.namespace.name)
+
+    def down(self) -> None:
+        """Ends all processes and removes all files of the lab, even if it is incomplete."""
+        self.halt()
         shutil.rmtree(self._memory, ignore_errors=True)
         self.ssh_config.unlink(missing_ok=True)
         if self.folder.exists():
@@ -450,7 +459,8 @@ def _fixed(spec: LabSpec) -> dict[str, Any]:
     return fixed | {"packages": {name: {*each.packages, *each.offline} for name, each in software.items()}}
 
 
-def _require_root() -> None:
+def require_root() -> None:
+    """Raises LabError for other users."""
     if os.geteuid():
         raise LabError(
             "only root can create the lab's network namespaces and devices",

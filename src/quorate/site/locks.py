@@ -39,6 +39,11 @@ def locked(site: Site, name: str, commands: str) -> Iterator[None]:
         yield
 
 
+def locked_locally(site: Site) -> contextlib.AbstractContextManager[None]:
+    """Locks the cluster against changes by other commands with this state folder. Raises Refused."""
+    return locked(site, "apply.lock", "`quorate apply` or other change of the cluster")
+
+
 @contextlib.contextmanager
 def only_one(site: Site) -> Iterator[None]:
     """Locks the cluster against changes by other commands, also from other machines. Raises Refused.
@@ -56,7 +61,7 @@ def only_one(site: Site) -> Iterator[None]:
         except Exception as error:
             granted.set_exception(error)
 
-    with locked(site, "apply.lock", "`quorate apply` or other change of the cluster"):
+    with locked_locally(site):
         site.enter()  # a thread inherits the network namespace
         thread = threading.Thread(target=asyncio.run, args=(hold(),), daemon=True)
         thread.start()
