@@ -2,8 +2,10 @@
 
 import asyncio
 import contextlib
+import functools
 import itertools
 import os
+import shutil
 import subprocess
 import tempfile
 import time
@@ -17,7 +19,7 @@ from tests.ports import free_port
 from tests.programs import need
 
 GALERA = "/usr/lib/galera/libgalera_smm.so"
-
+SMALL_LOG = "--innodb-log-file-size=8M"
 
 TRANSFER = Path(__file__).parent / "transfer"
 """Has a program for state transfers."""
@@ -75,6 +77,22 @@ class Server:
         return asyncio.run(self.run(*CLIENT, "--batch", "--skip-column-names", f"--execute={statement}")).stdout.split()
 
 
+@functools.cache
+def _template(*options: str) -> Path:
+    """`mariadb-install-db` takes seconds, so each process runs it once. Its folder is a temporary one of pytest."""
+    need("mariadb-install-db", "mariadbd", "mariadb")
+    data = Path(tempfile.mkdtemp(dir=os.environ.get("TMPDIR"))) / "data"
+    # By default, only the system's root may log in as root.
+    install = ["mariadb-install-db", "--no-defaults", "--auth-root-authentication-method=normal", SMALL_LOG, *options]
+    subprocess.run([*install, f"--datadir={data}"], capture_output=True, timeout=600, check=True)
+    return data
+
+
+def new_data(folder: Path, *options: str) -> Path:
+    """Makes a data directory, as `mariadb-install-db` does with these options."""
+    return shutil.copytree(_template(*options), folder)
+
+
 @contextlib.contextmanager
 def running(*options: str, port: int = 0, kept: str = "") -> Iterator[Server]:
     """Starts a server, also on a port of the loopback address if given.
@@ -87,11 +105,12 @@ def running(*options: str, port: int = 0, kept: str = "") -> Iterator[Server]:
         socket = Path(folder) / "socket"
         environment = {"PATH": f"{TRANSFER}:{os.environ['PATH']}", "TMPDIR": folder}
         data = [f"--datadir={folder}/data", *(["--user=root"] if os.geteuid() == 0 else [])]
-        install = ["mariadb-install-db", "--no-defaults", "--auth-root-authentication-method=normal", *data]
         if not Path(folder, "data").exists():
-            subprocess.run(install, env=environment, capture_output=True, timeout=600, check=True)
+            new_data(Path(folder, "data"))
         network = [f"--port={port}", "--bind-address=127.0.0.1"] if port else ["--skip-networking"]
-        argv = ["mariadbd", *(options or ["--no-defaults"]), *data, *network, f"--socket={socket}"]
+        defaults, *others = options or ["--no-defaults"]
+        small = [SMALL_LOG] if defaults == "--no-defaults" else []
+        argv = ["mariadbd", defaults, *small, *others, *data, *network, f"--socket={socket}"]
         server = Server(socket)
         log = Path(folder) / "log"
         with log.open("wb") as errors, subprocess.Popen(argv, env=environment, stderr=errors) as process:

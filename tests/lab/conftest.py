@@ -1,11 +1,12 @@
-"""Tests on real nodes. They share three clusters, and run in the `ORDER` of their files.
+"""Tests on real nodes. They share four clusters, and run in the `ORDER` of their files.
 
 `site` has only a database, on nodes that start with Debian and sshd alone. `openstack` is examples/lab.yaml, on nodes
-with all packages. `reference` is examples/cloud-ceph.yaml with Barbican, in containers. Only one of these labs runs at
-a time, as two would compete for the processors.
+with all packages. `reference` is examples/cloud-ceph.yaml with Barbican, in containers. `galera` is a database in
+containers. Only one of these labs runs at a time, as two would compete for the processors.
 """
 
 import contextlib
+import hashlib
 import json
 import os
 import re
@@ -20,19 +21,45 @@ from typing import Any
 
 import pytest
 
+from quorate.cluster.loading import load
+from quorate.design import work_out
 from quorate.lab import Lab
+from tests import times
+
+from .recording import Recording, keep_journals
 
 QUORATE = Path(sys.executable).parent / "quorate"
 EXAMPLES = Path(__file__).parents[2] / "examples"
 CLUSTER_FILE = EXAMPLES / "database.yaml"
 REFERENCE = (EXAMPLES / "cloud-ceph.yaml").read_text().replace("services:\n", "services:\n  key-manager:\n")
+GALERA = """\
+cluster: office
+nodes: [ctl1, ctl2, ctl3]
+token: 3s
+metrics_port: 9664
+services:
+  database:
+    replicated_by: galera
+"""
 ORDER = """
     interrupted_apply lab twin apply links slow_probe two_primaries power_loss must_fail production recover backup
     drills galera move_to_galera total_loss openstack planned_work wires converging volumes kernel_cloud
     first_server stock_client takeover ceph_cloud key_manager ceph_cloud_faults ceph_cloud_programs ceph_restore
-    evacuation changes upgrade ceph_to_local_disks
+    evacuation server_safety changes upgrade ceph_to_local_disks day_two containers saved_lab
 """
 """Files with the same lab follow each other, and those that change it for good come last. Others run at the end."""
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.pluginmanager.register(Recording(_after_failure))
+
+
+def _after_failure(item: pytest.Function) -> list[Path]:
+    sites = {*_UP, *(each for each in (item.funcargs or {}).values() if isinstance(each, Site))}
+    folders = [keep_journals(each) for each in sites]
+    if os.environ.get("QUORATE_TEST_SAVED") and "reference" in item.fixturenames:  # the next test gets the saved one
+        _remove_labs()
+    return folders
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -59,6 +86,8 @@ class Site:
         )
         answer = "(JSON)" if "json" in words else done.stdout
         print(f"$ quorate {' '.join(words)}  [{done.returncode}]\n{answer}{done.stderr}")
+        for step, seconds in re.findall(r"^(\w.*): ([\d.]+) s$", done.stderr, re.MULTILINE):
+            times.record("step", f"{self.file.stem}: {words[0]}: {step}", float(seconds))
         if status is not None:
             assert done.returncode == status, done.stdout + done.stderr
         assert "Traceback" not in done.stderr
@@ -94,13 +123,13 @@ class Site:
         """Waits until the cluster is ready, except for conditions that begin with `but`."""
         deadline = time.monotonic() + limit
         while True:
-            status = self.json("status", status=None)
+            asked, status = time.monotonic(), self.json("status", status=None)
             missing = [each for each in status["missing"] if but is None or not each.startswith(but)]
             if not missing:
                 return status
             if time.monotonic() > deadline:
                 pytest.fail(f"not ready within {limit} s: {missing}\n{self._why_absent(status)}", pytrace=False)
-            time.sleep(1)  # the nodes are asked over SSH; nothing calls back
+            _pause(asked)
 
     def _why_absent(self, status: Any) -> str:
         """Diagnostics of the nodes that aren't members. After a run in CI there is no other source."""
@@ -163,43 +192,82 @@ def site(bare_site: Site) -> Site:
 
 
 @pytest.fixture(scope="session")
-def _openstack(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    for site in lab(tmp_path_factory.mktemp("openstack") / "lab.yaml", EXAMPLES / "lab.yaml"):
-        site.quorate("apply")
-        yield site
+def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., Site]]:
+    """Gives a lab by its name, and builds it unless it runs. $QUORATE_TEST_NAME names the file of one that stays up."""
+    sites: dict[str, Site] = {}
+    broken: set[str] = set()
+
+    def get(name: str, text: str, build: Callable[[Site], None]) -> Site:
+        if there := os.environ.get(f"QUORATE_TEST_{name.upper()}"):
+            return Site(Path(there))
+        assert name not in broken, "an earlier test has failed to build this lab"
+        if sites.get(name) not in _UP:
+            sites[name] = _in_place_of_others(tmp_path_factory.mktemp(name) / f"{name}.yaml", text)
+            broken.add(name)
+            build(sites[name])
+            broken.remove(name)
+        return sites[name]
+
+    yield get
+    _remove_labs()
+
+
+def _deploy(site: Site, *options: str) -> None:
+    site.quorate("lab", "up", *options)
+    site.quorate("apply")
 
 
 @pytest.fixture
-def openstack(request: pytest.FixtureRequest) -> Site:
-    """An OpenStack control plane, ready; $QUORATE_TEST_LAB names the file of one that is up already, and stays."""
-    if there := os.environ.get("QUORATE_TEST_LAB"):
-        return Site(Path(there))
-    site: Site = request.getfixturevalue("_openstack")
-    if site not in _UP:  # a test with a lab of its own has removed it
-        _replace_other_labs(site)
-        site.quorate("apply")
-    return site
-
-
-@pytest.fixture(scope="session")
-def _reference(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    example = tmp_path_factory.mktemp("ceph") / "example.yaml"
-    example.write_text(REFERENCE)
-    for site in lab(example.with_name("cloud.yaml"), example):
-        site.quorate("demo", timeout=2300)
-        yield site
+def openstack(shared: Callable[..., Site]) -> Site:
+    """An OpenStack control plane, ready."""
+    return shared("lab", (EXAMPLES / "lab.yaml").read_text(), _deploy)
 
 
 @pytest.fixture
-def reference(request: pytest.FixtureRequest) -> Site:
-    """The cloud after `quorate demo`, with its first server and a power cut; or $QUORATE_TEST_CEPH."""
-    if there := os.environ.get("QUORATE_TEST_CEPH"):
-        return Site(Path(there))
-    site: Site = request.getfixturevalue("_reference")
-    if site not in _UP:
-        _replace_other_labs(site)
-        site.quorate("demo", timeout=2300)
-    return site
+def galera(shared: Callable[..., Site]) -> Site:
+    return shared("galera", GALERA, lambda site: _deploy(site, "--nodes=containers", "--boot-delay=5"))
+
+
+@pytest.fixture
+def reference(shared: Callable[..., Site]) -> Site:
+    """The cloud after `quorate demo`, with its first server and a power cut."""
+    return shared("ceph", REFERENCE, _from_saved if os.environ.get("QUORATE_TEST_SAVED") else _demo)
+
+
+def _demo(site: Site) -> None:
+    site.quorate("demo", timeout=2300)
+
+
+def _from_saved(site: Site) -> None:
+    """Restores the cloud from the folder $QUORATE_TEST_SAVED, and keeps that copy at the present code."""
+    (folder := Path(os.environ["QUORATE_TEST_SAVED"]).absolute()).mkdir(mode=0o700, parents=True, exist_ok=True)
+    site.state.mkdir(mode=0o700)
+    (site.state / "saved-labs").symlink_to(folder)
+    name = saved_name(site.file.read_bytes())
+    if site.quorate("lab", "restore", name, status=None).returncode:
+        site.quorate("lab", "down")
+        _demo(site)
+    else:
+        site.quorate("init")
+        make_ready(site)
+        if not site.json("apply")["changed"]:
+            return
+    site.quorate("lab", "save", name, "--replace")
+    make_ready(site)
+
+
+def saved_name(text: bytes) -> str:
+    """It changes with the packages, because a lab can't install any."""
+    packages = [sorted(each.packages) for each in work_out(load(text, "")).all_hosts.values()]
+    return f"reference-{hashlib.sha256(repr((text, packages)).encode()).hexdigest()[:8]}"
+
+
+def make_ready(site: Site) -> None:
+    """Waits for the end of a recovery, and clears its failures."""
+    status = site.await_ready(but="A failed action")
+    site.on("ctl1", "crm_resource", "--cleanup")
+    if status["missing"]:
+        site.await_ready()
 
 
 @pytest.fixture(params=["reference", pytest.param("openstack", marks=pytest.mark.long)])
@@ -220,9 +288,14 @@ def running(*words):
 def await_that(condition: Callable[[], bool], what: str, limit: float = 180) -> None:
     """Polls a condition until it is true."""
     deadline = time.monotonic() + limit
-    while not condition():
+    while (asked := time.monotonic()) and not condition():
         assert time.monotonic() < deadline, f"not within {limit} s: {what}"
-        time.sleep(0.5)  # the node is asked over SSH; nothing calls back
+        _pause(asked)
+
+
+def _pause(asked: float) -> None:
+    """Between two polls. An expensive one would take the processors from the work that it waits for."""
+    time.sleep(min(max(0.5, time.monotonic() - asked), 5))
 
 
 def assert_quick_without_changes(site: Site) -> None:
@@ -238,24 +311,37 @@ def assert_quick_without_changes(site: Site) -> None:
 OBJECTIVES = "objectives: {default: {downtime: 180s}}\n"
 """Test machines differ by a factor of two and more. What must hold on each is the rest; docs/ has the seconds."""
 
-_UP: list[Site] = []
+_UP: dict[Site, float] = {}
+"""The running lab, with the time of its start."""
 
 
-def _replace_other_labs(site: Site, *options: str) -> None:
+def _remove_labs() -> None:
     while _UP:
-        _UP.pop().quorate("lab", "down")
-    _UP.append(site)
-    site.quorate("lab", "up", *options)
+        site, began = _UP.popitem()
+        site.quorate("lab", "down")
+        times.record("lab", f"{site.file.parent.name}/{site.file.name}", time.monotonic() - began)
+
+
+def _in_place_of_others(file: Path, example: str) -> Site:
+    text = example.partition("objectives:")[0]
+    of_servers = "}, servers: {downtime: 300s}}" if "evacuate: true" in text else "}}"
+    file.write_text(text + OBJECTIVES.replace("}}", of_servers))
+    _remove_labs()
+    _UP[Site(file)] = time.monotonic()
+    return Site(file)
 
 
 def lab(file: Path, example: Path, *options: str) -> Iterator[Site]:
     """A lab for an example. Stops any other lab first."""
-    text = example.read_text().partition("objectives:")[0]
-    of_servers = "}, servers: {downtime: 300s}}" if "evacuate: true" in text else "}}"
-    file.write_text(text + OBJECTIVES.replace("}}", of_servers))
-    site = Site(file)
+    site = _in_place_of_others(file, example.read_text())
     try:
-        _replace_other_labs(site, *options)
+        site.quorate("lab", "up", *options)
         yield site
+    except (AssertionError, GeneratorExit):  # the second: an exception has ended the caller's loop
+        keep_journals(site)
+        raise
     finally:
-        site.quorate("lab", "down", status=None)
+        if site in _UP:
+            _remove_labs()
+        elif Lab(site.state / "lab").exists():
+            site.quorate("lab", "down")

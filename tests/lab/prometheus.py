@@ -4,11 +4,12 @@ import contextlib
 import json
 import subprocess
 
+from quorate.lab import Lab
 from tests.programs import need
 
 from .conftest import running
 
-GET = "import sys, httpx; print(httpx.get(sys.argv[1], params={'query': sys.argv[2]}, trust_env=False).text)"
+CURL = ("curl", "--silent", "--noproxy", "*", "--data-urlencode")
 ADDRESS = "127.0.0.1:9090"
 
 
@@ -20,7 +21,7 @@ def prometheus(site, folder):
     options = (f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data")
 
     def query(text):
-        command = site.python("-c", GET, f"http://{ADDRESS}/api/v1/query", text)
+        command = Lab(site.state / "lab").namespace.argv(*CURL, f"query={text}", f"http://{ADDRESS}/api/v1/query")
         answer = subprocess.run(command, capture_output=True, check=False).stdout
         return [each["metric"] for each in json.loads(answer)["data"]["result"]] if answer[:1] == b"{" else []
 

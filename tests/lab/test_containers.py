@@ -1,36 +1,22 @@
 """A Galera cluster in containers: their limits, a restore, and recoveries after the loss of all servers."""
 
-import contextlib
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
 from quorate.drill.faults import overlap
 from quorate.lab import DropSpec, Lab
-from quorate.lab.container import HIERARCHIES
 from quorate.services import front
 from quorate.services.blocks import node_programs
 from quorate.services.database import mariadb
 
 from . import transfers
-from .conftest import EXAMPLES, Site, await_that, lab
+from .conftest import Site, await_that, make_ready
 from .test_galera import assert_deleted_data_comes_back, evictions
 
 NODES = ("ctl1", "ctl2", "ctl3")
 WORST = ("power-loss", "--on", "all", "--during", "schema-change", "--one-out")
 FORBIDDEN = {"CAP_SYS_MODULE": 16, "CAP_SYS_RAWIO": 17, "CAP_SYS_TIME": 25}
-
-
-@pytest.fixture(scope="module")
-def galera(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    folder = tmp_path_factory.mktemp("containers")
-    example = folder / "example.yaml"
-    example.write_text(f"token: 3s\n{(EXAMPLES / 'galera.yaml').read_text()}")
-    for site in lab(folder / "galera.yaml", example, "--nodes", "containers", "--boot-delay=5"):
-        site.quorate("apply")
-        yield site
 
 
 def test_a_container_can_t_change_this_machine(galera: Site) -> None:
@@ -61,7 +47,6 @@ def test_a_stalled_transfer_is_repeated(galera: Site) -> None:
     make_ready(galera)
 
 
-@pytest.mark.long
 def test_an_isolated_node_gives_up_the_address_and_it_moves_without_fencing(galera: Site) -> None:
     def owners() -> list[str]:
         return [each for each in NODES if " secondary " in galera.on(each, "ip", "-4", "address")]
@@ -144,7 +129,6 @@ def missing(site: Site) -> str:
     return "\n".join(site.json("status", status=None)["missing"])
 
 
-@pytest.mark.long
 def test_the_data_of_a_node_that_was_left_out_is_set_aside(galera: Site) -> None:
     continue_without_the_newest_node(galera, "lost")
     galera.quorate("lab", "heal")
@@ -173,12 +157,6 @@ def test_an_operator_chooses_between_two_histories(galera: Site) -> None:
     status = galera.await_ready(but="A failed action")
     assert [galera.sql(node, "SELECT id FROM twice.t").split() for node in NODES] == [["1", "2"]] * 3
     assert "ctl2" in {each["node"] for each in status["set_aside"]}
-
-
-def make_ready(site: Site) -> None:
-    site.await_ready(but="A failed action")
-    site.on("ctl1", "crm_resource", "--cleanup")
-    site.await_ready()
 
 
 def test_a_drill_cuts_the_power_of_all_in_a_schema_change_with_a_node_out(galera: Site) -> None:
@@ -240,15 +218,3 @@ def test_a_server_without_a_majority_does_not_block_the_others(galera: Site, end
             galera.on(node, "nft", "delete table inet apart")
     make_ready(galera)
     assert [galera.sql(node, "SELECT id FROM apart.t") for node in NODES] == ["1"] * 3
-
-
-def test_the_lab_leaves_nothing_behind(galera: Site) -> None:
-    name = Lab(galera.state / "lab").namespace.name
-    assert any((each / name / "ctl1").exists() for each in HIERARCHIES)
-    galera.quorate("lab", "down")
-    assert not any((each / name).exists() for each in HIERARCHIES)
-    assert not list(Path("/run/netns").glob(f"{name}*"))
-    assert str(galera.state) not in Path("/proc/self/mounts").read_text()
-    for process in Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError):  # it has ended, or is a zombie: an earlier test started containers itself
-            assert name not in (process / "cgroup").read_text() or not (process / "cmdline").read_text()

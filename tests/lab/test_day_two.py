@@ -11,20 +11,28 @@ import pytest
 from quorate.operations.upgrading import RETURNING
 from quorate.steps import marks
 
-from .conftest import Site, await_that, lab, running
+from .conftest import GALERA, Site, await_that, lab, make_ready, running
 from .prometheus import alerts, prometheus
 from .writing import create_table, rows, writing
 
 
-@pytest.fixture(scope="module", params=["galera", pytest.param("drbd", marks=pytest.mark.long)])
-def office(request, tmp_path_factory):
+@pytest.fixture(scope="module")
+def drbd(tmp_path_factory):
     example = tmp_path_factory.mktemp("office") / "example.yaml"
-    services = f"services:\n  database:\n    replicated_by: {request.param}\n"
-    example.write_text(f"cluster: office\nnodes: [ctl1, ctl2, ctl3]\nmetrics_port: 9664\n{services}")
-    nodes = "containers" if request.param == "galera" else "kernels"
-    for site in lab(example.with_name("office.yaml"), example, "--nodes", nodes, "--boot-delay=5"):
+    example.write_text(GALERA.replace("galera", "drbd"))
+    for site in lab(example.with_name("office.yaml"), example, "--boot-delay=5"):
         site.quorate("apply")
         yield site
+
+
+@pytest.fixture(scope="module", params=[pytest.param("drbd", marks=pytest.mark.long), "galera"])
+def replication(request):
+    return request.param
+
+
+@pytest.fixture
+def office(request, replication):
+    return request.getfixturevalue(replication)
 
 
 def active(site):
@@ -64,33 +72,6 @@ def test_a_plan_has_the_lines_and_the_outage(office):
         office.file.write_text(text)
 
 
-def test_a_second_operator_is_refused(office, tmp_path):
-    other = tmp_path / office.file.name
-    shutil.copy(office.file, other)
-    other.with_suffix(".quorate").mkdir()
-    for name in ("lab", "ssh_config"):
-        (other.with_suffix(".quorate") / name).symlink_to(office.state / name)
-    with running("restart", "database", "--file", office.file) as asking:
-        assert "Effects" in asking.stdout.readline()
-        refusal = Site(other).quorate("clean", status=1).stderr
-        assert re.search(rf"locked by `quorate restart` of .* \(process {asking.pid},", refusal)
-    Site(other).quorate("clean")
-
-
-def test_logs_follow_a_request_across_hosts(office):
-    for node in ("ctl2", "ctl1", "ctl3"):
-        office.on(node, "logger", "--tag=api", "[req-1.a] \x1b[2J")
-    await_that(lambda: len(office.json("logs", "--request=req-1.a")) == 3, "three lines")
-    assert re.findall(r"(\w+) api: .* \\x1b", office.quorate("logs", "--request=req-1.a").stdout) == [
-        "ctl2",
-        "ctl1",
-        "ctl3",
-    ]
-    assert office.json("logs", "--request=req-1..") == []
-    sources = {each["source"] for each in office.json("logs", "cluster", "--since=1h")}
-    assert sources & {"pacemaker-controld", "api"} == {"pacemaker-controld"}
-
-
 def test_prometheus_and_the_page_show_a_lost_node(office, tmp_path):
     with (
         prometheus(office, tmp_path) as query,
@@ -107,6 +88,8 @@ def test_prometheus_and_the_page_show_a_lost_node(office, tmp_path):
         office.quorate("lab", "fail", "ctl3")
         await_that(lambda: alerts(query, "firing") == [("QuorateNodeLost", "ctl3")], "one alert")
         await_that(lambda: re.search("Not ready.*lost contact with ctl3", browser.get("/").text, re.S), "the event")
+    office.quorate("lab", "heal")
+    make_ready(office)
 
 
 def offer(site, node, *packages):
@@ -124,8 +107,7 @@ def upgrade_until(site, node, condition, *options):
 
 @pytest.mark.long
 def test_an_upgrade_stops_at_a_failing_package_and_continues(office):
-    office.await_ready(but="A failed action")
-    office.on("ctl1", "crm_resource", "--cleanup")
+    make_ready(office)
     offer(office, "ctl1")
     for node in ("ctl2", "ctl3"):
         offer(office, node, "pacemaker", "mariadb-server")
@@ -144,3 +126,30 @@ def test_an_upgrade_stops_at_a_failing_package_and_continues(office):
     assert "installing" not in resumed.stderr
     assert [node for node, boot in boots.items() if office.boot(node) != boot] == ["ctl3"]
     assert "No host has updates" in office.quorate("upgrade").stdout
+
+
+def test_a_second_operator_is_refused(galera, tmp_path):
+    other = tmp_path / galera.file.name
+    shutil.copy(galera.file, other)
+    other.with_suffix(".quorate").mkdir()
+    for name in ("lab", "ssh_config"):
+        (other.with_suffix(".quorate") / name).symlink_to(galera.state / name)
+    with running("restart", "database", "--file", galera.file) as asking:
+        assert "Effects" in asking.stdout.readline()
+        refusal = Site(other).quorate("clean", status=1).stderr
+        assert re.search(rf"locked by `quorate restart` of .* \(process {asking.pid},", refusal)
+    Site(other).quorate("clean")
+
+
+def test_logs_follow_a_request_across_hosts(galera):
+    for node in ("ctl2", "ctl1", "ctl3"):
+        galera.on(node, "logger", "--tag=api", "[req-1.a] \x1b[2J")
+    await_that(lambda: len(galera.json("logs", "--request=req-1.a")) == 3, "three lines")
+    assert re.findall(r"(\w+) api: .* \\x1b", galera.quorate("logs", "--request=req-1.a").stdout) == [
+        "ctl2",
+        "ctl1",
+        "ctl3",
+    ]
+    assert galera.json("logs", "--request=req-1..") == []
+    sources = {each["source"] for each in galera.json("logs", "cluster", "--since=1h")}
+    assert sources & {"pacemaker-controld", "api"} == {"pacemaker-controld"}

@@ -29,7 +29,6 @@ def test_a_standby_cut_off_from_its_primary_cannot_be_promoted(site: Site) -> No
     assert site.role(active) == "Primary"
 
 
-@pytest.mark.long
 def test_a_primary_cut_off_from_everybody_is_fenced_before_another_is_promoted(site: Site) -> None:
     """The primary loses both cluster networks, and so its quorum. The others fence it by its BMC."""
     active, standby = site.pair()

@@ -1,31 +1,29 @@
 """The pages of the manual that list tests and modules agree with the repository."""
 
 import re
-import subprocess
-import sys
 from pathlib import Path
+
+from tests.lab import ledger
 
 from quorate.cluster.loading import load
 
 ROOT = Path(__file__).parents[2]
 OPENSTACK = re.compile(r"import_module\(f?\"(nova|neutron|keystone|glance|cinder|heat|placement|oslo_\w+|uwsgi)\b")
+UPDATE = "run `python -m tests.lab.ledger`"
 ONLY_CALLERS = {"network_caches"}
 
 
-def collected(marks):
-    argv = [sys.executable, "-m", "pytest", "--collect-only", "-q", "-m", marks, "-p", "no:cacheprovider", "tests/lab"]
-    return re.findall(r"^tests/lab/(\w+)\.py::(\w+)", subprocess.check_output(argv, cwd=ROOT, text=True), re.MULTILINE)
-
-
 def test_each_supported_feature_names_tests_that_run():
-    tests = {"CI": collected("not long"), "long": collected("long")}
-    rows = re.findall(r"^\|.*\| (CI|long) \| (.*) \|$", (ROOT / "docs/support.md").read_text(), re.MULTILINE)
+    tests = {"CI": ledger.collected("not long"), "long": ledger.collected("long")}
+    rows = ledger.ROW.findall(ledger.SUPPORT.read_text())
     assert len(rows) > 30
-    for runs, cell in rows:
-        for file, *parts in (re.findall(r"`(\w+)`", each) for each in cell.split(";")):
-            names = [name for module, name in tests[runs] if module == file]
-            assert parts
-            assert [part for part in parts if not any(part in name for name in names)] == [], f"{runs}: {file}"
+    assert [(tier, cell) for tier, cell in rows if ledger.unmatched(cell, tests[tier])] == []
+    assert ledger.read().keys() <= {*tests["CI"], *tests["long"]}, UPDATE
+
+
+def test_no_feature_names_a_test_without_a_pass():
+    text = ledger.SUPPORT.read_text()
+    assert text == ledger.support(text, ledger.read()), UPDATE
 
 
 def test_each_patch_of_openstack_is_listed():

@@ -11,6 +11,7 @@ from ipaddress import IPv4Address
 from pathlib import Path
 
 import pytest
+from tests.mariadb import new_data
 from tests.ports import free_port
 from tests.programs import need
 
@@ -90,18 +91,7 @@ class Server:
 def mariadb(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     need("mariadbd", "mariadb-install-db", "mariadb")
     server = Server(tmp_path_factory.mktemp("mariadb"))
-    subprocess.run(
-        [
-            "mariadb-install-db",
-            "--no-defaults",
-            f"--user={getpass.getuser()}",
-            f"--datadir={server.folder / 'data'}",
-            "--auth-root-authentication-method=normal",
-            "--skip-test-db",
-        ],
-        check=True,
-        stdout=subprocess.DEVNULL,
-    )
+    new_data(server.folder / "data", "--skip-test-db")
     server.start()
     yield server
     server.kill()
