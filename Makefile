@@ -1,4 +1,4 @@
-.PHONY: cloud demo test test-long check images manual pure unit setup down
+.PHONY: cloud demo test test-lab test-long check images manual pure impure unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
@@ -11,16 +11,20 @@ cloud:
 demo:
 	@began=$$(date +%s); ./scripts/setup && .venv/bin/quorate demo --file $(FILE) --began $$began
 
-# All checks and all tests, those on real nodes included (they need root, and say so where there is none).
-test: setup
-	@$(MAKE) --no-print-directory --jobs=2 images check pure
-	.venv/bin/pytest -n 4 tests/unit $(PURE:%=--ignore=%)
-	.venv/bin/pytest tests/lab
+# What CI runs: checks, unit tests, and the core tests on real nodes (they need root, and say so where there is none).
+test:
+	@began=$$(date +%s); ./scripts/setup --dev && .venv/bin/python -m tests.run $$began
+
+test-lab: setup
+	.venv/bin/pytest -v tests/lab
 
 # These tests mostly calculate, and tolerate a busy machine, so they run while the images are built.
 PURE = $(addprefix tests/unit/,cluster proof reconcile)
 pure: setup
 	.venv/bin/pytest -n 2 $(PURE)
+
+impure: setup
+	.venv/bin/pytest -n 4 tests/unit $(PURE:%=--ignore=%)
 
 images: setup
 	.venv/bin/python -m tests.lab.images
@@ -35,9 +39,10 @@ check: manual
 manual: setup
 	.venv/bin/mkdocs build
 
-# What is too long for CI: the stock client through every failure, drills without a lab, more drills, passwords. Root, several hours.
+# The other tests, those longest without a pass first. Root. For a part: make test-long MINUTES=60 ONLY=evacuation
+MINUTES = inf
 test-long: setup
-	.venv/bin/pytest -m long
+	.venv/bin/python -m tests.long --minutes '$(MINUTES)' --only '$(ONLY)'
 
 # About ten minutes on 2 cores, no root. One folder, file or test: make unit T=tests/unit/cluster
 # Many tests wait for something, so more of them run at once than there are processors.

@@ -26,6 +26,7 @@ from quorate.design import work_out
 from quorate.lab import Lab
 from tests import times
 
+from . import preloaded
 from .recording import Recording, keep_journals
 
 QUORATE = Path(sys.executable).parent / "quorate"
@@ -81,9 +82,11 @@ class Site:
 
     def quorate(self, *words: str, status: int | None = 0, timeout: float = 1200) -> subprocess.CompletedProcess[str]:
         """Runs `quorate WORDS` and checks its exit status."""
-        done = subprocess.run(
-            [QUORATE, *words, "--file", self.file], capture_output=True, text=True, timeout=timeout, check=False
-        )
+        argv = [QUORATE, *words, "--file", self.file]
+        if words[0] in preloaded.COMMANDS:
+            done = preloaded.run(argv, timeout)
+        else:
+            done = subprocess.run(argv, capture_output=True, text=True, timeout=timeout, check=False)
         answer = "(JSON)" if "json" in words else done.stdout
         print(f"$ quorate {' '.join(words)}  [{done.returncode}]\n{answer}{done.stderr}")
         for step, seconds in re.findall(r"^(\w.*): ([\d.]+) s$", done.stderr, re.MULTILINE):

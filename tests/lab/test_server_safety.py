@@ -102,7 +102,7 @@ def test_maintain_fails_while_a_server_runs_in_the_state_error(reference: Site, 
         assert f"{guest.id} runs, but" in reference.quorate("maintain", guest.host, "--yes", status=1).stderr
     finally:
         reference.on(guest.other, "chmod", "u+w", "/var/lib/nova/instances")
-        openstack(reference, "server", "set", "--state=active", "first")
+        openstack(reference, "server", "set", "--state=active", "--auto-approve", "first")
     reference.quorate("maintain", guest.host, "--yes")
     reference.quorate("maintain", guest.host, "--end")
     guest.assert_has_left()

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from . import preloaded
 from .conftest import EXAMPLES, QUORATE, Site, await_that, lab
 
 VAULT = "10.20.0.254"
@@ -107,7 +108,6 @@ def await_job(site: Site, job: str, after: float) -> None:
 
 def openstack(site: Site, *words: str) -> str:
     """Runs the stock client. Returns its answer."""
-    command = [QUORATE, "lab", "run", "--file", site.file, "--", "openstack", *words]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+    done = preloaded.run(["openstack", *words], 300, in_lab_of=site.file)
     assert done.returncode == 0, done.stderr
     return done.stdout.strip()

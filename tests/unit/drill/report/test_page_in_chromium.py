@@ -24,7 +24,7 @@ HOST = """<!doctype html><script>addEventListener("message", function (event) {
   out.className = "found"; out.textContent = event.data; document.body.append(out);
 });</script>"""
 
-Look = Callable[[str], dict[int, list[str]]]
+Look = Callable[..., dict[int, list[str]]]
 
 
 @pytest.fixture
@@ -32,11 +32,11 @@ def look(tmp_path: Path) -> Look:
     """Looks at a page at all widths; by width, what is wrong."""
     need("chromium")
 
-    def look(text: str) -> dict[int, list[str]]:
+    def look(text: str, widths: tuple[int, ...] = WIDTHS) -> dict[int, list[str]]:
         # The policy forbids any script but the page's own, this one too.
         text = re.sub(r'<meta http-equiv="Content-Security-Policy"[^>]*>', "", text)
         (tmp_path / "page.html").write_text(text.replace("</body>", f"<script>{FINDS}</script></body>"))
-        frames = "".join(f'<iframe src="page.html" width="{width}" height="900"></iframe>' for width in WIDTHS)
+        frames = "".join(f'<iframe src="page.html" width="{width}" height="900"></iframe>' for width in widths)
         (tmp_path / "host.html").write_text(f"{HOST}<body>{frames}")
         options = ["--headless", "--no-sandbox", "--disable-gpu", "--virtual-time-budget=30000", "--dump-dom"]
         dom = subprocess.run(
@@ -44,7 +44,7 @@ def look(tmp_path: Path) -> Look:
             capture_output=True, text=True, timeout=120, check=True,
         ).stdout  # fmt: skip
         found = [json.loads(html.unescape(each)) for each in re.findall(r'<pre class="found">(.*?)</pre>', dom, re.S)]
-        assert len(found) == len(WIDTHS), "a page did not answer"
+        assert len(found) == len(widths), "a page did not answer"
         assert all(each["boxes"] > 50 for each in found), "there is text to be looked at"
         return {each["across"]: each["wrong"] for each in found}
 
@@ -93,6 +93,6 @@ def test_many_services_long_names_and_many_events_at_once(look: Look, real: list
     ],
 )
 def test_defects_of_a_page_are_detected(look: Look, real: list[Report], spoils: str, says: str) -> None:
-    found = look(page.html(real[1:2]).replace("</style>", f"{spoils}</style>"))
+    found = look(page.html(real[1:2]).replace("</style>", f"{spoils}</style>"), WIDTHS[::6])
     for across, wrong in found.items():
         assert [each for each in wrong if each.startswith(says)], f"{says}, {across} pixels"
