@@ -20,11 +20,12 @@ from quorate.backup.signed import ANOTHER, Unusable, seal, unseal
 from quorate.backup.targets import Target
 from quorate.credentials import age
 from quorate.errors import InputError
+from quorate.lab import saved
 
 DATA, DESCRIPTION = "settings.age", "settings.json"
 SUFFIX = ".settings"
 """`CLUSTER.settings/TIME/` has the archives for scheduled backups, one for each change."""
-LEFT_OUT = ("backups", "drills", "lab")
+LEFT_OUT = ("backups", "drills", "lab", "lab.new", "lab.old", saved.FOLDER)
 """Folders in the state folder: large, or of use on this machine alone."""
 
 
@@ -140,7 +141,7 @@ def _pack(file: Path, folder: Path, found: Mapping[str, str], own: Mapping[str, 
         archive.add(file, file.name, filter=_neutral)
         for path in sorted(folder.rglob("*")):
             inside = path.relative_to(folder)
-            if path.is_file() and inside.parts[0] not in LEFT_OUT and path.suffix != ".lock":
+            if inside.parts[0] not in LEFT_OUT and path.is_file() and path.suffix != ".lock":
                 archive.add(path, f"{folder.name}/{inside}", filter=_neutral)
         texts = {f"{file.stem}.running/{name}": text.encode() for name, text in found.items()}
         for name, content in {**own, **texts}.items():

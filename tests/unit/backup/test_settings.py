@@ -22,6 +22,8 @@ def site(tmp_path: Path) -> tuple[Path, Path]:
         folder / "secrets/sql-keystone": "very-secret",
         folder / "drills/20270201/report.html": "large",
         folder / "lab/ctl1/disk": "large",
+        folder / "lab.new/ctl1/disk": "of an interrupted restore",
+        folder / "saved-labs/before/lab/ctl1/disk": "large",
         folder / "backups/atlas/20270201T030000Z/database.age": "large",
         folder / "apply.lock": "",
     }.items():
