@@ -47,19 +47,16 @@ def main():
     deadline, commit = began + 60 * options.minutes, ledger.commit()
     os.environ[recording.DEADLINE] = str(deadline)
     os.environ.setdefault("QUORATE_TEST_SAVED", str(cache.root() / "saved-labs"))
-    runs = {"tests/unit": ["-n4", "tests/unit"]} if not options.only and math.isinf(deadline) else {}
     with times.reported(ledger.ROOT / "build/times-long.tsv", began):
         while time.time() < deadline:
             state = ledger.read(), ledger.read(recording.FAILURES), commit
-            if chosen := choose(tests, *state, deadline - time.time()):
-                name, own = next(iter(chosen.items()))
-                tests, words = [each for each in tests if each not in own], [f"tests/lab/{each}" for each in own]
-            elif runs:
-                name, words = runs.popitem()
-            else:
+            if not (chosen := choose(tests, *state, deadline - time.time())):
                 break
+            name, own = next(iter(chosen.items()))
+            tests = [each for each in tests if each not in own]
             with times.measured("phase", name):
-                failed += [name] * bool(pytest(words))
+                if pytest(f"tests/lab/{each}" for each in own):
+                    failed.append(name)
     return f"Failed: {', '.join(failed)}" if failed else 0
 
 

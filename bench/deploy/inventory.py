@@ -50,8 +50,10 @@ def for_pyinfra(site: Site) -> Path:
     known, spec = _folder(site) / "known_hosts", site.lab.spec
     lines = [line.split(" ", 1) for line in (site.lab.folder / "known_hosts").read_text().splitlines()]
     known.write_text("".join(f"{spec.lab_address(name)} {key}\n" for name, key in lines))
+    config = known.with_name("ssh_config")  # Paramiko needs another library for `Match exec`
+    config.write_text(site.lab.ssh_config.read_text().partition("Match exec")[0])
     data = {
-        "ssh_config_file": str(site.lab.ssh_config),
+        "ssh_config_file": str(config),
         "ssh_known_hosts_file": str(known),
         **_common(site),
         "variables": values(site, CRMSH.totem),

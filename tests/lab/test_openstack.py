@@ -49,7 +49,7 @@ def test_the_stock_client_works_over_verified_tls(any_cloud: Site, tmp_path: Pat
     assert hashlib.sha256((tmp_path / "got").read_bytes()).digest() == hashlib.sha256(content).digest()
 
 
-def test_a_client_that_trusts_another_authority_is_refused_by_itself(any_cloud: Site, tmp_path: Path) -> None:
+def test_a_client_that_trusts_another_authority_is_refused_by_itself(reference: Site, tmp_path: Path) -> None:
     other = tmp_path / "other.pem"
     argv = [
         "openssl",
@@ -65,7 +65,7 @@ def test_a_client_that_trusts_another_authority_is_refused_by_itself(any_cloud: 
     ]
     subprocess.run([*argv, "-keyout", tmp_path / "key", "-out", other], check=True, capture_output=True)
     words = ["token", "issue", "--os-cacert", str(other)]
-    argv = [str(QUORATE), "lab", "run", "--file", str(any_cloud.file), "--", str(CLIENT), *words]
+    argv = [str(QUORATE), "lab", "run", "--file", str(reference.file), "--", str(CLIENT), *words]
     done = subprocess.run(argv, capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode != 0
     assert "certificate" in (done.stdout + done.stderr).lower()
@@ -157,9 +157,9 @@ for place in sys.argv[1:]:
 """Connects to API servers as HAProxy does. Each has another name in its certificate."""
 
 
-def test_haproxy_accepts_no_api_server_without_tls(any_cloud: Site) -> None:
+def test_haproxy_accepts_no_api_server_without_tls(reference: Site) -> None:
     for node in NODES:
-        written = any_cloud.on(node, "cat", front.CONFIGURATION)
+        written = reference.on(node, "cat", front.CONFIGURATION)
         assert plain_servers.SERVER.findall(written)
         assert not plain_servers.find(written)
 

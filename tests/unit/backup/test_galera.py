@@ -116,7 +116,6 @@ def test_another_host_continues_the_schedule(site: Site, pair: Pair, sshd: Sshd)
     assert restored == ["first", "second", "third"]
 
 
-@pytest.mark.long
 def test_one_host_at_a_time_makes_a_backup(site: Site, pair: Pair) -> None:
     """First `b` should make it. Then it has begun one, and is still making it. When it is lost, `a` makes one."""
     target, a = target_of(site), node_of(site, pair, "a")
@@ -135,7 +134,6 @@ def test_one_host_at_a_time_makes_a_backup(site: Site, pair: Pair) -> None:
     assert len(asyncio.run(target.names("lab"))) == 2
 
 
-@pytest.mark.long
 def test_an_operator_copies_and_restores_from_any_server(site: Site, pair: Pair, sshd: Sshd) -> None:
     target, key = target_of(site), site.secrets.read("backup-key")
     made = asyncio.run(backed_up(sshd, pair.b, target, key))

@@ -66,7 +66,6 @@ def test_a_deleted_table_comes_back_and_others_refer_to_it_again(
     assert fails(server, "INSERT INTO keystone.user (project) VALUES (9)")
 
 
-@pytest.mark.long
 def test_tables_that_refer_to_each_other_are_exchanged_together(
     sshd: Sshd, server: Server, target: Target, key: bytes
 ) -> None:
@@ -92,7 +91,6 @@ def test_rows_whose_counterpart_is_gone_change_nothing(sshd: Sshd, server: Serve
     server.ask("DELETE FROM keystone.password; DELETE FROM keystone.user; DELETE FROM keystone.project")
 
 
-@pytest.mark.long
 def test_a_table_with_triggers_is_refused(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
     server.ask("CREATE TRIGGER glance.t BEFORE INSERT ON glance.images FOR EACH ROW SET NEW.id = NEW.id + 1")
     with pytest.raises(Refused, match=r"glance\.images has triggers"):

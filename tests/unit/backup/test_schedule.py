@@ -150,7 +150,6 @@ def test_new_hosts_keep_the_backups_of_lost_ones_until_a_restore(tmp_path: Path,
         assert back_up(node) == ["4", "5"]
 
 
-@pytest.mark.long
 def test_a_backup_is_made_early_after_a_gap_in_the_changes(tmp_path: Path, site: Site, server: Server) -> None:
     node = Node(tmp_path / "a", site, server.socket)
     assert node.tick() == ""

@@ -99,7 +99,6 @@ def test_an_image_that_is_deleted_just_after_a_backup_belongs_to_it(node):
     assert set(node.listed(DAYS[1])) == {FIRST}
 
 
-@pytest.mark.long
 def test_the_schedule_and_the_operator_share_their_copies(node):
     node.operate(images.save, DAYS[0], node.key, print)
     node.upload(SECOND, b"second")
@@ -110,7 +109,6 @@ def test_the_schedule_and_the_operator_share_their_copies(node):
     assert len(node.copies()) == 2
 
 
-@pytest.mark.long
 def test_an_upload_is_copied_when_it_is_complete(node):
     node.upload(SECOND, b"com", age=-9)
     assert node.run() == ""

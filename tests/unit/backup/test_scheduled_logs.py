@@ -101,7 +101,6 @@ def test_every_second_comes_back_from_the_target_alone(tmp_path: Path, site: Sit
     assert asyncio.run(names_at(sshd, server, target, key, fourth, lost=True)) == ["third", "fourth"]
 
 
-@pytest.mark.long
 def test_operators_and_nodes_continue_the_same_changes(tmp_path: Path, site: Site, sshd: Sshd, server: Server) -> None:
     node, target, key = node_of(tmp_path / "a", site, server), target_of(site), site.secrets.read(KEY)
     made = asyncio.run(backed_up(sshd, server, target, key))
@@ -119,7 +118,6 @@ def test_operators_and_nodes_continue_the_same_changes(tmp_path: Path, site: Sit
     assert names == ["name-10", "name-11", "name-12"]
 
 
-@pytest.mark.long
 def test_a_list_that_was_changed_or_half_replaced(tmp_path: Path, site: Site, server: Server) -> None:
     node = node_of(tmp_path / "a", site, server)
     assert node.tick() == ""
@@ -148,7 +146,6 @@ def test_a_list_that_was_changed_or_half_replaced(tmp_path: Path, site: Site, se
         asyncio.run(logs.copied(target_of(site), copied, site.secrets.read(KEY)))
 
 
-@pytest.mark.long
 def test_missing_changes_are_reported(tmp_path: Path, site: Site, server: Server) -> None:
     node = node_of(tmp_path / "a", site, server)
     assert node.tick() == ""

@@ -64,13 +64,15 @@ def running(folder: Path) -> Iterator[Sshd]:
         f"AuthorizedKeysFile {folder / 'authorized_keys'}\nStrictModes no\nUsePAM no\n"
         "PasswordAuthentication no\nKbdInteractiveAuthentication no\nSubsystem sftp internal-sftp\n"
     )
+    variables = f"HOME={folder}"  # bash would read the user's .bashrc for each command, which can take a second
     if os.geteuid() == 0:
         Path("/run/sshd").mkdir(mode=0o755, exist_ok=True)  # sshd needs it as root
     else:  # a contributor's commands run without privileges
         (folder / "sudo").write_text('#!/bin/sh\nwhile [ "$1" != -- ]; do shift; done\nshift\nexec "$@"\n')
         (folder / "sudo").chmod(0o755)
-        with (folder / "sshd_config").open("a") as config:
-            config.write(f"SetEnv PATH={folder}:/usr/bin:/bin\n")
+        variables += f" PATH={folder}:/usr/bin:/bin"
+    with (folder / "sshd_config").open("a") as config:
+        config.write(f"SetEnv {variables}\n")
     log = folder / "log"
     argv = [str(shutil.which("sshd")), "-D", "-e", "-f", str(folder / "sshd_config")]  # sshd needs its own full path
     with log.open("wb") as output:

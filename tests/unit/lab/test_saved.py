@@ -21,7 +21,7 @@ def site(tmp_path, monkeypatch):
     (tmp_path / "a.yaml").write_text("cluster: a\nnodes: [n1, n2, n3]\nservices: {database: {replicated_by: galera}}\n")
     (tmp_path / "image").mkdir()
     site = Site.open(tmp_path / "a.yaml")
-    site.secrets.create(["old"])
+    site.secrets.create(["bmc-n1"])
     site.lab._save(spec_of(site, nodes=Nodes.CONTAINERS), Software(None, (), {"n1": tmp_path / "image"}))
     saved(site.lab).save(site.path)
     return site
@@ -33,13 +33,14 @@ def saved(lab, name="one"):
 
 def test_newer_secrets_are_set_aside(site):
     assert saved(site.lab).restore() is None
-    before = site.secrets.path("old").read_bytes()
-    for name in ("old", "new"):
+    before = site.secrets.path("bmc-n1").read_bytes()
+    for name in ("bmc-n1", "bmc-n2"):
         site.secrets.replace(name, b"newer")
     aside = saved(site.lab).restore()
-    assert {each.name: each.read_bytes() for each in site.folder.glob("secrets/*")} == {"old": before}
+    assert {each.name: each.read_bytes() for each in site.folder.glob("secrets/*")} == {"bmc-n1": before}
     assert [each.read_bytes().strip() for each in aside.glob("secrets/*")] == [b"newer"] * 2
-    assert not any(each.stat().st_mode & 0o077 for each in (aside, saved(site.lab).folder, site.secrets.path("old")))
+    private = (aside, saved(site.lab).folder, site.secrets.path("bmc-n1"))
+    assert not any(each.stat().st_mode & 0o077 for each in private)
 
 
 def test_it_is_restored_in_another_folder(site, tmp_path):
