@@ -19,8 +19,8 @@ UNKNOWN = ledger.Pass("", "", 180, 300)
 """The estimate for a test without a pass."""
 
 
-def choose(tests, passes, failures, commit, seconds):
-    """By file, the tests that fit into the time; at least one. Failures of this commit wait for all others."""
+def choose(tests, passes, failures, commit, seconds, at_least_one=True):
+    """By file, the tests that fit into the time. Failures of this commit wait for all others."""
 
     def staleness(test):
         return failures.get(test, UNKNOWN).commit == commit, passes.get(test, UNKNOWN).time
@@ -31,7 +31,7 @@ def choose(tests, passes, failures, commit, seconds):
         file = test.partition("::")[0]
         setup = max(passes.get(each, UNKNOWN).setup for each in tests if each.startswith(file))
         cost = passes.get(test, UNKNOWN).seconds + (0 if file in chosen else setup)
-        if cost <= seconds or not chosen:
+        if cost <= seconds or (at_least_one and not chosen):
             chosen.setdefault(file, []).append(test)
             seconds -= cost
     return {file: sorted(own, key=tests.index) for file, own in chosen.items()}
@@ -41,7 +41,7 @@ def main():
     parser = argparse.ArgumentParser(prog="make test-long", description=__doc__)
     parser.add_argument("--minutes", type=float, default=math.inf, help="no test begins after this time")
     parser.add_argument("--only", default="", help="a part of the names of the tests")
-    options, began, failed = parser.parse_args(), time.time(), []
+    options, began, results = parser.parse_args(), time.time(), []
     if not (tests := [each for each in ledger.collected("long") if options.only in each]):
         parser.error(f"no long test has {options.only!r} in its name")
     deadline, commit = began + 60 * options.minutes, ledger.commit()
@@ -50,13 +50,13 @@ def main():
     with times.reported(ledger.ROOT / "build/times-long.tsv", began):
         while time.time() < deadline:
             state = ledger.read(), ledger.read(recording.FAILURES), commit
-            if not (chosen := choose(tests, *state, deadline - time.time())):
+            if not (chosen := choose(tests, *state, deadline - time.time(), at_least_one=not results)):
                 break
             name, own = next(iter(chosen.items()))
             tests = [each for each in tests if each not in own]
             with times.measured("phase", name):
-                if pytest(f"tests/lab/{each}" for each in own):
-                    failed.append(name)
+                results.append((name, pytest(f"tests/lab/{each}" for each in own)))
+    failed = [name for name, status in results if status]
     return f"Failed: {', '.join(failed)}" if failed else 0
 
 

@@ -77,9 +77,8 @@ class Server:
         return asyncio.run(self.run(*CLIENT, "--batch", "--skip-column-names", f"--execute={statement}")).stdout.split()
 
 
-@functools.cache
-def _template(*options: str) -> Path:
-    """`mariadb-install-db` takes seconds, so each process runs it once. Its folder is a temporary one of pytest."""
+def _installed(*options: str) -> Path:
+    """A new data directory, in a temporary folder of pytest."""
     need("mariadb-install-db", "mariadbd", "mariadb")
     data = Path(tempfile.mkdtemp(dir=os.environ.get("TMPDIR"))) / "data"
     # By default, only the system's root may log in as root.
@@ -88,17 +87,21 @@ def _template(*options: str) -> Path:
     return data
 
 
+_template = functools.cache(_installed)
+"""`mariadb-install-db` takes seconds, so each process runs it once."""
+
+
 def new_data(folder: Path, *options: str) -> Path:
     """Makes a data directory, as `mariadb-install-db` does with these options."""
     return shutil.copytree(_template(*options), folder)
 
 
 @contextlib.contextmanager
-def running(*options: str, port: int = 0, kept: str = "") -> Iterator[Server]:
+def running(*options: str, port: int = 0, kept: str = "", is_later: bool = False) -> Iterator[Server]:
     """Starts a server, also on a port of the loopback address if given.
 
     At the end it is killed, and its data deleted. With a folder (`kept`), it stops in an orderly way, and a later one
-    continues with the data.
+    continues with the data. For backups, all servers are one installation, except with `is_later`.
     """
     need("mariadb-install-db", "mariadbd", "mariadb")
     with contextlib.nullcontext(kept) if kept else tempfile.TemporaryDirectory() as folder:  # a socket's path is short
@@ -106,7 +109,7 @@ def running(*options: str, port: int = 0, kept: str = "") -> Iterator[Server]:
         environment = {"PATH": f"{TRANSFER}:{os.environ['PATH']}", "TMPDIR": folder}
         data = [f"--datadir={folder}/data", *(["--user=root"] if os.geteuid() == 0 else [])]
         if not Path(folder, "data").exists():
-            new_data(Path(folder, "data"))
+            shutil.copytree(_installed() if is_later else _template(), Path(folder, "data"))
         network = [f"--port={port}", "--bind-address=127.0.0.1"] if port else ["--skip-networking"]
         defaults, *others = options or ["--no-defaults"]
         small = [SMALL_LOG] if defaults == "--no-defaults" else []

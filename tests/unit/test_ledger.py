@@ -25,6 +25,7 @@ def test_the_stalest_file_is_first_and_a_run_continues():
 
 def test_the_budget_includes_the_start_of_each_lab():
     assert chosen(1) == chosen(480 + 159) == ["c.py::never"]
+    assert not long.choose(TESTS, PASSES, {}, "c3", 1, at_least_one=False)
     assert chosen(480 + 160) == ["c.py::never", "a.py::old[drbd]"]
 
 

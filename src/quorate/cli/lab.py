@@ -41,7 +41,7 @@ def register(commands: typer.Typer) -> None:
 
 NO_EFFECT = "no effect, everything that depends on it is redundant"
 STARTING = "The nodes are starting; `quorate status` shows when the cluster is ready."
-SAVED_STATE = ("secrets/*", "tls*/**/*", "backup-*", pending.FILE)
+SAVED_STATE = ("secrets/*", "tls*/**/*", "clouds.yaml", "backup-*", pending.FILE)
 """The files of the state folder that must agree with the nodes. Backups and reports stay as they are."""
 SavedArgument = Annotated[str, typer.Argument(help="The name of the saved lab.", metavar="NAME")]
 NodeArgument = Annotated[str, typer.Argument(help="A node of the cluster file.", metavar="NODE")]
@@ -170,8 +170,9 @@ def restore(name: SavedArgument, file: ClusterFile = DEFAULT_FILE) -> None:
         if replaced:
             print(f"Files of the state folder had changed since. Their newer versions are in {replaced}.")
         site.lab.up(site.lab.spec, progress())
-    clouds.write(site)
-    if saved.cluster_file.read_bytes() != read_file(file):
+    if saved.cluster_file.read_bytes() == read_file(file):
+        clouds.write(site)  # it has the path of the state folder, which may have moved
+    else:
         print(f"{file} has changed since. To go back, copy {saved.cluster_file} over it.")
     print(f"Restored {name}. {STARTING}")
 

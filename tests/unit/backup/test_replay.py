@@ -115,7 +115,7 @@ def test_everything_that_was_copied_from_a_lost_server_comes_back(
     with pytest.raises(Unusable, match="there is no backup of an earlier server"):
         asyncio.run(last(sshd, server, target, key))
     next_second()
-    with mariadb.running("--no-defaults", *options()) as new:
+    with mariadb.running("--no-defaults", *options(), is_later=True) as new:
         assert asyncio.run(backed_up(sshd, new, target, key)).name > made.name
         found, until = asyncio.run(last(sshd, new, target, key))
         assert (found, until) == (made, asyncio.run(logs.copied(target, made, key)).time)
@@ -142,7 +142,7 @@ def test_deleted_logs_are_no_lost_server(sshd: Sshd, server: Server, target: Tar
     with pytest.raises(Unusable, match="there is no backup of an earlier server"):
         asyncio.run(last(sshd, server, target, key))
     next_second()
-    with mariadb.running("--no-defaults", *options()) as new:
+    with mariadb.running("--no-defaults", *options(), is_later=True) as new:
         asyncio.run(backed_up(sshd, new, target, key))
         new.ask("RESET MASTER")
         assert asyncio.run(last(sshd, new, target, key))[0] == made

@@ -143,7 +143,7 @@ def test_new_hosts_keep_the_backups_of_lost_ones_until_a_restore(tmp_path: Path,
 
     back_up(Node(tmp_path / "a", site, server.socket))
     (lost,) = found(site)[0].installations
-    with mariadb.running("--no-defaults", *options()) as new:
+    with mariadb.running("--no-defaults", *options(), is_later=True) as new:
         node = Node(tmp_path / "new", site, new.socket)
         assert [back_up(node) for _ in range(3)][-1] == ["1", "3", "4"]
         new.ask(f"INSERT INTO {installations.TABLE} VALUES ({lost}, TRUE)")  # as `quorate restore`

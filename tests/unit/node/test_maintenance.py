@@ -11,7 +11,7 @@ from quorate.errors import HostError, Refused
 from quorate.node.evacuation.nova import HOST, STATE, TASK
 from quorate.node.shared.errors import Failed
 from quorate.node.tasks import maintenance
-from quorate.operations import draining
+from quorate.operations import draining, upgrading
 
 from .test_evacuation import Cloud
 
@@ -67,14 +67,16 @@ def test_the_end_enables_no_node_that_an_operator_has_disabled(reason):
 
 
 def test_a_server_that_runs_in_the_state_error_fails_the_work(monkeypatch):
-    server = str(uuid.uuid4())
+    server, of_nova_compute = str(uuid.uuid4()), []
     cloud = Migrating(**{server: {}})
 
     class ThisMachine:
         async def host(self, _name):
             return self
 
-        async def run(self, *argv):
+        async def run(self, *argv, **_):
+            if argv[0] == "systemctl":
+                return of_nova_compute.append(argv[1])
             return SimpleNamespace(stdout=await asyncio.to_thread(subprocess.check_output, argv, text=True))
 
     async def ask(_self, action, _todo, tried=()):
@@ -90,4 +92,7 @@ def test_a_server_that_runs_in_the_state_error_fails_the_work(monkeypatch):
             asyncio.run(work.do(print))
         with pytest.raises(Refused, match=f"{server} runs, but"):
             asyncio.run(hypervisor.drain())
+        with pytest.raises(HostError, match=server):
+            asyncio.run(upgrading._keep_empty(hypervisor, ThisMachine()))
+        assert of_nova_compute == ["stop", "start"], "the next run must be able to migrate it"
     asyncio.run(hypervisor.drain())
