@@ -20,6 +20,7 @@ def test_a_restore_undoes_all_changes_since_the_save(galera: Site) -> None:
     make_ready(galera)
     galera.sql("ctl1", "CREATE DATABASE saved; CREATE TABLE saved.t (id INT PRIMARY KEY) SELECT 1 AS id")
     galera.on("ctl1", "rm", "/etc/issue")  # a file of the image
+    due = [each["step"] for each in galera.json("plan")]  # earlier tests leave a new certificate
     galera.quorate("lab", "save", "before")
     for node in ("ctl1", "ctl2", "ctl3"):
         galera.on(node, "rm", "-r", "/var/lib/quorate-galera/saved")
@@ -28,7 +29,7 @@ def test_a_restore_undoes_all_changes_since_the_save(galera: Site) -> None:
     make_ready(galera)
     assert galera.sql("ctl3", "SELECT id FROM saved.t") == "1"
     galera.on("ctl1", "test", "!", "-e", "/etc/issue")
-    assert not galera.json("plan")
+    assert [each["step"] for each in galera.json("plan")] == due
 
 
 def test_the_lab_leaves_nothing_behind(galera: Site) -> None:
