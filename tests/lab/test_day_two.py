@@ -70,6 +70,7 @@ def test_a_plan_has_the_lines_and_the_outage(office):
         assert office.json("plan") == steps
     finally:
         office.file.write_text(text)
+    office.quorate("plan", "--detailed-exitcode")
 
 
 def test_prometheus_and_the_page_show_a_lost_node(office, tmp_path):

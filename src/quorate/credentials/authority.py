@@ -13,6 +13,8 @@ In `FILE.quorate/tls/`, and on the hosts under /etc/quorate/tls:
     NODE.pem    the same for the message broker on a node
     ovn_databases.pem
                 the same for servers and clients of OVN's databases
+    NAME.earlier/
+                the certificates for earlier names or addresses; only on this machine
 
 Existing certificates are used unchanged. They are checked each time before they are copied to a host, because an
 expired or mismatched certificate would disconnect all clients at once. `settle` alone renews certificates, and only
@@ -22,6 +24,7 @@ The CA certificate has no name constraints (RFC 5280, 4.2.1.10). Names and addre
 each change would need a new CA on all clients.
 """
 
+import shutil
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
@@ -54,7 +57,7 @@ FRONT = "front"
 PUBLIC, PUBLIC_CA = "public_api", "public_ca.pem"
 OVN = "ovn_databases"
 """Servers and clients of OVN's databases check each other's CA, and no names. No node can have this name."""
-CA, CA_KEY = "ca.pem", "ca.key"
+CA, CA_KEY, EARLIER = "ca.pem", "ca.key", ".earlier"
 
 CA_LIFE = timedelta(days=3652)
 LEAF_LIFE = timedelta(days=825)
@@ -161,12 +164,29 @@ class Authority:
         for name, names in self._wanted.items():
             path = self.folder / f"{name}.pem"
             if not path.exists():
+                shutil.rmtree(path.with_suffix(EARLIER), ignore_errors=True)  # the operator wants a new key
                 write_new(path, self._issue(name, names))
                 made.append(path.name)
             elif why := self._outdated(path, names):
-                replace_file(path, self._issue(name, names))
+                self._renew(path, names)
                 renewed[path.name] = why
         return Settled(tuple(made), renewed)
+
+    def _renew(self, path: Path, names: Names) -> None:
+        """Keeps a certificate that only has other names, and uses it again if the cluster file returns to these.
+
+        The hosts still have it after `plan` or a refused `apply`. A new one would be a change, with restarts.
+        """
+        folder, present = path.with_suffix(EARLIER), read_pair(path).certificate
+        if names.complete.missing_in(present):
+            folder.mkdir(mode=0o700, exist_ok=True)
+            replace_file(folder / f"{present.serial_number:x}.pem", read(path, private=True))
+        else:
+            shutil.rmtree(folder, ignore_errors=True)
+        if usable := [each for each in folder.glob("*.pem") if not self._outdated(each, names)]:
+            max(usable, key=lambda each: each.stat().st_mtime_ns).replace(path)
+        else:
+            replace_file(path, self._issue(path.stem, names))
 
     def _outdated(self, path: Path, names: Names) -> str | None:
         """Why a certificate needs renewal. None if it doesn't, or if Quorate didn't issue it."""
