@@ -19,7 +19,7 @@ from .writing import create_table, rows, writing
 @pytest.fixture(scope="module")
 def drbd(tmp_path_factory):
     example = tmp_path_factory.mktemp("office") / "example.yaml"
-    example.write_text(GALERA.replace("galera", "drbd"))
+    example.write_text(GALERA.replace("galera", f"drbd\n    backup: {{to: {example.parent}/backups}}"))
     for site in lab(example.with_name("office.yaml"), example, "--boot-delay=5"):
         site.quorate("apply")
         yield site
@@ -113,6 +113,9 @@ def test_an_upgrade_stops_at_a_failing_package_and_continues(office):
     for node in ("ctl2", "ctl3"):
         offer(office, node, "pacemaker", "mariadb-server")
     boots = {node: office.boot(node) for node in ("ctl2", "ctl3")}
+    office.on("ctl1", "mv", "/usr/bin/age", "/root")
+    assert "ctl1: the backup needs age." in office.quorate("upgrade", "--dry-run", status=1).stderr
+    office.on("ctl1", "mv", "/root/age", "/usr/bin")
     office.on("ctl2", "touch", "/etc/refuse-pacemaker")
     assert "ctl2: the installation has failed" in office.quorate("upgrade", "--yes", status=1).stderr
     assert office.json("backup", "list")

@@ -7,6 +7,7 @@ from typing import Annotated
 import typer
 
 from quorate import live
+from quorate.backup import failures
 from quorate.cli import backup, effects
 from quorate.cli.progress import progress
 from quorate.cli.routine import Yes
@@ -39,27 +40,30 @@ def upgrade(
 ) -> None:
     """Install package updates on all hosts, one at a time, with a reboot where it is needed."""
     site = Site.open(file)
+    saved = site.cluster.services.database.on if site.cluster.services.database and not no_backup else ()
     with only_one(site.enter()):
-        if not (due := asyncio.run(_announce(site))):
+        if not (due := asyncio.run(_announce(site, saved))):
             print("No host has updates to install.")
         if dry_run or not due:
             return
         if not yes:
             typer.confirm("Upgrade these hosts?", abort=True)
-        if site.cluster.services.database and not no_backup:
+        if saved:
             backup.make(site, backup_to)
         asyncio.run(_upgrade(site, due))
     print(f"Upgraded: {', '.join(each.name for each in due)}.")
 
 
-async def _announce(site: Site) -> list[Candidate]:
-    """Prints the updates and their effects. Raises Refused with all blockers."""
+async def _announce(site: Site, saved: Sequence[str]) -> list[Candidate]:
+    """Prints the updates and their effects. Raises Refused with all blockers. The backup may use any of `saved`."""
     async with site.hosts() as hosts:
         with progress().phase("Look for updates"):
             found = await upgrading.survey(site, hosts)
         _show(found)
         due = [each for each in found if each.is_due]
         blockers = [f"{each.name}: {blocker}" for each in found for blocker in each.blockers]
+        if due and not blockers:
+            blockers += await _without_backup(hosts, saved)
         if due and not due[0].has_begun and not (blockers := blockers + await _faults(site, hosts)):
             expected = []
             for each in due:
@@ -72,6 +76,13 @@ async def _announce(site: Site) -> list[Candidate]:
         todo = "Solve that, and run this command again."
         raise Refused(f"the upgrade is blocked:{reasons}", means="No package was changed.", todo=todo)
     return due
+
+
+async def _without_backup(hosts: Hosts, names: Sequence[str]) -> list[str]:
+    for name in names:
+        if missing := await failures.missing_programs(await hosts.host(name)):
+            return [f"{name}: the backup needs {', '.join(missing)}. {failures.INSTALL} Or add `--no-backup`."]
+    return []
 
 
 def _show(found: Sequence[Candidate]) -> None:
