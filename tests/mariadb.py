@@ -20,6 +20,7 @@ from tests.programs import need
 
 GALERA = "/usr/lib/galera/libgalera_smm.so"
 SMALL_LOG = "--innodb-log-file-size=8M"
+SMALL_CACHES = ("--innodb-buffer-pool-size=16M", "--aria-pagecache-buffer-size=1M", "--key-buffer-size=1M")
 
 TRANSFER = Path(__file__).parent / "transfer"
 """Has a program for state transfers."""
@@ -112,7 +113,7 @@ def running(*options: str, port: int = 0, kept: str = "", is_later: bool = False
             shutil.copytree(_installed() if is_later else _template(), Path(folder, "data"))
         network = [f"--port={port}", "--bind-address=127.0.0.1"] if port else ["--skip-networking"]
         defaults, *others = options or ["--no-defaults"]
-        small = [SMALL_LOG] if defaults == "--no-defaults" else []
+        small = [SMALL_LOG, *SMALL_CACHES] if defaults == "--no-defaults" else []
         argv = ["mariadbd", defaults, *small, *others, *data, *network, f"--socket={socket}"]
         server = Server(socket)
         log = Path(folder) / "log"

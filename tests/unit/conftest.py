@@ -1,5 +1,6 @@
 """What the tests of several pure layers start from."""
 
+import gc
 import os
 import signal
 from collections.abc import Iterator
@@ -20,6 +21,14 @@ os.environ["PATH"] += ":/usr/sbin:/sbin"
 # How long an example takes says more about the machine, and what else runs on it, than about the code.
 settings.register_profile("quorate", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("quorate")
+
+
+# Each full garbage collection would examine thousands of tests and modules. That was a fifth of the workers' time.
+gc.set_threshold(50_000, 10, 10)
+
+
+def pytest_collection_finish() -> None:
+    gc.freeze()
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

@@ -75,6 +75,7 @@ def running(folder: Path) -> Iterator[Sshd]:
         config.write(f"SetEnv {variables}\n")
     log = folder / "log"
     argv = [str(shutil.which("sshd")), "-D", "-e", "-f", str(folder / "sshd_config")]  # sshd needs its own full path
+    argv.append("-r")  # no second start of the program for each connection
     with log.open("wb") as output:
         process = subprocess.Popen(argv, stderr=output)
     try:

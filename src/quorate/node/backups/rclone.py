@@ -25,6 +25,7 @@ _STAMP = re.compile(r"^\d{4}/\d\d/\d\d \d\d:\d\d:\d\d (?:[A-Z]+ *: )?", re.MULTI
 def environment(options: Mapping[str, str], folder: str) -> dict[str, str]:
     """The environment for a remote called `target`, whose credentials are in `folder`."""
     own = {name: value for name, value in os.environ.items() if not name.startswith(("RCLONE_", "AWS_"))}
+    own["TCELL_MINIMIZE"] = "1"  # otherwise a library for terminals builds a table, in half the time of each start
     return {**own, "SECRETS": folder, **{f"RCLONE_CONFIG_TARGET_{key.upper()}": options[key] for key in options}}
 
 
