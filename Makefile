@@ -1,4 +1,4 @@
-.PHONY: cloud demo test test-lab test-long check images manual pure impure unit setup down
+.PHONY: cloud demo test test-lab test-long check images manual nova pure impure unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
@@ -25,6 +25,15 @@ pure: setup
 
 impure: setup
 	.venv/bin/pytest -n 4 tests/unit $(PURE:%=--ignore=%)
+
+# Quorate's patches with the real Nova, which needs its own virtual environment.
+nova: build/nova/installed
+	PYTHONPATH=src build/nova/bin/python -W ignore -m unittest discover -s tests/nova -t .
+
+build/nova/installed: tests/nova/requirements.txt
+	python3 -m venv --clear build/nova
+	build/nova/bin/pip install --quiet --disable-pip-version-check --no-compile --no-deps --use-pep517 --require-hashes -r $<
+	touch $@
 
 images: setup
 	.venv/bin/python -m tests.lab.images

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tests import times
 
-STAGES = (("images", "check", "pure"), ("impure",), ("test-lab",))
+STAGES = (("images", "check", "pure", "nova"), ("impure",), ("test-lab",))
 """The phases of a stage run two at a time. Those with servers need the machine for themselves."""
 
 

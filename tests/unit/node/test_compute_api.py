@@ -51,7 +51,11 @@ def test_no_process_waits_for_the_log_of_another(tmp_path: Path) -> None:
     (tmp_path / "nova/compute/api.py").write_text("class API:\n    evacuate = print\n")
     for module in ("exception", "objects", "servicegroup"):
         (tmp_path / f"nova/{module}.py").touch()
-    write_modules(tmp_path, "patches/compute_api", COLD | {"patches/neutron_retries": NO_PATCH})
+    write_modules(
+        tmp_path,
+        "patches/compute_api",
+        COLD | dict.fromkeys(("patches/neutron_retries", "patches/failed_cells"), NO_PATCH),
+    )
     entry, port = tmp_path / "entry.py", free_port()
     entry.write_text(node.source("patches/compute_api"))
     services = "{database: , messaging: , identity: , image: , placement: , network: , compute: }"

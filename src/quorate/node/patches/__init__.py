@@ -13,6 +13,7 @@ identity_api        Keystone, with its policy loaded before the first request
 known_passwords     lets Keystone skip bcrypt for a long password that has matched before
 image_api           Glance, which is active only on the node with its volume
 compute_api         Nova's APIs, loaded once for all their processes
+failed_cells        lets Nova's API fail with its database, instead of returning a part of a list
 compute_workers     Nova's conductor and scheduler, loaded once for both
 neutron_retries     lets Nova repeat requests that Neutron answers with 503
 lost_builds         gives servers whose creation was interrupted the state ERROR

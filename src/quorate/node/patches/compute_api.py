@@ -17,7 +17,7 @@ from collections.abc import Callable
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches import fenced_nodes, neutron_retries, warm_start
+from quorate.node.patches import failed_cells, fenced_nodes, neutron_retries, warm_start
 
 application = import_module(os.environ["QUORATE_NOVA_API"]).application
 hubs = import_module("eventlet.hubs")
@@ -57,6 +57,7 @@ def separate() -> None:
 for name in QUESTIONS:
     setattr(calls.ComputeAPI, name, if_host_is_up(getattr(calls.ComputeAPI, name)))
 neutron_retries.install()
+failed_cells.install()
 fenced_nodes.guard_evacuation()
 if os.environ["QUORATE_NOVA_API"].endswith("osapi_compute"):
     warm_start.prepare("nova")

@@ -24,15 +24,15 @@ def install() -> None:
         manager._destroy_evacuated_instances,
         manager._set_migration_status,
     )
-    begun: set[int] = set()
+    begun: set[str] = set()  # not by row number: a restore lets the database use those again
 
     @functools.wraps(rebuild)
     def rebuild_instance(self: Any, context: Any, **options: Any) -> None:
         record = options["migration"]
         if not options["recreate"]:
             rebuild(self, context, **options)
-        elif record and record.id not in begun:  # without a record, it was revoked before a conductor read it
-            begun.add(record.id)
+        elif record and record.uuid not in begun:  # without a record, it was revoked before a conductor read it
+            begun.add(record.uuid)
             try:
                 record.status, record.dest_compute = CLAIMED, self.host
                 record.save()
@@ -66,27 +66,27 @@ def install() -> None:
 
 
 def _conclude(manager: Any, context: Any, **filters: str) -> None:
-    """Ends the claims of this node."""
+    """Ends the claims of this node. A user may have deleted the server meanwhile, and with it the record."""
+    context = context.elevated(read_deleted="yes")
     for record in evacuations(context, CLAIMED, **filters):
         if record.dest_compute != manager.host:
             continue
-        instance = import_module("nova.objects").Instance.get_by_uuid(
-            context.elevated(read_deleted="yes"), record.instance_uuid
-        )
-        if instance.host != manager.host:
+        instance = import_module("nova.objects").Instance.get_by_uuid(context, record.instance_uuid)
+        if instance.deleted or instance.host != manager.host:
             _remove(manager, context, instance)
             if not instance.deleted and (instance.task_state or "").startswith("rebuild"):
                 manager._set_instance_obj_error_state(instance, clean_task_state=True)
-        record.status = "done" if instance.host == manager.host else FAILED
+        # With "done", the source removes its copy when it returns.
+        record.status = "done" if instance.deleted or instance.host == manager.host else FAILED
         record.save()
 
 
 def _remove(manager: Any, context: Any, instance: Any) -> None:
-    """Stops and undefines this node's copy of a server. Its disks stay."""
+    """Stops and undefines this node's copy of a server. Its disks stay, unless it is deleted."""
     if manager.driver.instance_exists(instance):
         _log().warning("Removing the copy from an interrupted evacuation", instance=instance)
         devices = manager._get_instance_block_device_info(context, instance)
-        manager.driver.destroy(context, instance, instance.get_network_info(), devices, destroy_disks=False)
+        manager.driver.destroy(context, instance, instance.get_network_info(), devices, destroy_disks=instance.deleted)
 
 
 def _start_helpers() -> None:

@@ -69,7 +69,8 @@ class Cloud:
                 why = f"HTTP status {status} {reason(text)}".strip()
             finally:
                 connection.close()
-            if status and status not in BUSY:
+            is_failed_read = (method, status) == ("GET", http.client.INTERNAL_SERVER_ERROR)  # as without a database
+            if status and status not in BUSY and not is_failed_read:
                 raise Rejected(f"{service} refuses {method} {path.partition('?')[0]}: {why}", status)
             if time.monotonic() > self.deadline:
                 raise Failed(f"{service} doesn't answer: {why}")

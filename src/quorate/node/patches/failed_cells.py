@@ -1,0 +1,37 @@
+"""Lets Nova's API answer with an error if the query of a cell fails.
+
+Nova is made for many cells, and answers with the data of the others. Here all servers are in one cell. So a failed
+query would give an empty list with the status 200: a node looks drained, and a server seems to have no volumes. The
+option `list_records_by_skipping_down_cells` covers only some requests for servers and migrations.
+"""
+
+from collections.abc import Iterator
+from importlib import import_module
+from typing import Any
+
+
+def install() -> None:
+    """Call this before the first request."""
+    cells: Any = import_module("nova.context")
+    lists: Any = import_module("nova.compute.multi_cell_list")
+    errors = import_module("nova.exception")
+    gather, query = cells.scatter_gather_cells, lists.query_wrapper
+
+    def require(result: Any) -> None:
+        """An error such as "not found" is an answer, too."""
+        is_answer = isinstance(result, errors.NovaException) and result.code < 500
+        if cells.is_cell_failure_sentinel(result) and not is_answer:
+            raise errors.NovaException(f"The query of a cell has failed: {type(result).__name__}")
+
+    def scatter_gather_cells(*arguments: Any, **options: Any) -> Any:
+        results = gather(*arguments, **options)
+        for each in results.values():
+            require(each)
+        return results
+
+    def query_wrapper(*arguments: Any, **options: Any) -> Iterator[Any]:
+        for each in query(*arguments, **options):
+            require(each._db_record)
+            yield each
+
+    cells.scatter_gather_cells, lists.query_wrapper = scatter_gather_cells, query_wrapper
