@@ -52,8 +52,10 @@ class Handler(BaseHTTPRequestHandler):
         elif self.command == "DELETE":
             self.server.providers.remove(host)
             self.answer(204)
+        elif "/os-hypervisors" in self.path:
+            self.answer(200, {"hypervisors": [{"id": each} for each in self.server.services]})
         else:
-            found = [{"uuid": each} for each in self.server.providers if each == host]
+            found = [{"uuid": each, "name": each} for each in self.server.providers]
             self.answer(200, {"resource_providers": found})
 
     def do_POST(self) -> None:
@@ -122,6 +124,13 @@ def test_a_compute_node_is_disabled_and_then_deleted_once(cloud: Cloud, tmp_path
     assert (cloud.services, cloud.providers) == ({"cmp1": "enabled"}, {"cmp1"})
     for delete in (False, True):
         assert remove(cloud, tmp_path, delete=delete) == {"done": []}, "an interrupted run is repeated"
+
+
+def test_a_provider_may_have_the_domain_of_its_host(cloud: Cloud, tmp_path: Path) -> None:
+    cloud.services["cmp2.other.example"] = "enabled"
+    cloud.providers = {"cmp2.example", "cmp2.other.example", "cmp22"}
+    remove(cloud, tmp_path, delete=True)
+    assert cloud.providers == {"cmp2.other.example", "cmp22"}
 
 
 def test_a_compute_node_with_servers_stays(cloud: Cloud, tmp_path: Path) -> None:

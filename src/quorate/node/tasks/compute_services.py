@@ -64,10 +64,13 @@ def remove(cloud: Cloud, host: str, done: list[str], *, delete: bool) -> None:
         if cloud.ask("compute", "GET", f"/v2.1/servers?all_tenants=1&limit=1&host={name}")[1]["servers"]:
             raise Failed(f"servers run on {host}")
         return
-    # Nova has deleted it, unless Placement didn't answer.
-    for provider in cloud.ask("placement", "GET", f"/resource_providers?name={name}")[1]["resource_providers"]:
-        cloud.ask("placement", "DELETE", f"/resource_providers/{provider['uuid']}")
-        done.append(f"{host}: deleted in Placement")
+    # Nova has deleted it, unless Placement didn't answer. Its name has the host's domain, if libvirt has found one.
+    providers = cloud.ask("placement", "GET", "/resource_providers")[1]["resource_providers"]
+    if similar := {each["uuid"] for each in providers if f"{each['name']}.".startswith(f"{host}.")}:
+        of_others = {each["id"] for each in cloud.ask("compute", "GET", "/v2.1/os-hypervisors")[1]["hypervisors"]}
+        for provider in sorted(similar - of_others):
+            cloud.ask("placement", "DELETE", f"/resource_providers/{provider}")
+            done.append(f"{host}: deleted in Placement")
 
 
 def remove_agents(cloud: Cloud, host: str) -> None:
