@@ -13,6 +13,7 @@ nav:
   - Tutorial: [first-cloud.md, real-hosts.md]
   - Tasks:
       - status.md
+      - audit.md
       - monitoring.md
       - alerts.md
       - change.md

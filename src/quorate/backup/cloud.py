@@ -11,14 +11,22 @@ from quorate.backup.targets import Target
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import HostError, QuorateError
 from quorate.hosts import Hosts
-from quorate.live import active_on
 from quorate.operations.rotation import CREDENTIALS
 from quorate.progress import Progress
-from quorate.reconcile import afterwards, corrections, credentials, differences, pending, reality, records, volumes
+from quorate.reconcile import (
+    afterwards,
+    corrections,
+    credentials,
+    differences,
+    evacuations,
+    pending,
+    reality,
+    records,
+    volumes,
+)
 from quorate.reconcile.corrections import Correction
 from quorate.reconcile.differences import NEWER_SERVER, Difference
 from quorate.reconcile.records import Sql
-from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.services.declaration import Restored, Table
 from quorate.site import Site
 
@@ -51,12 +59,13 @@ async def foresee(site: Site, hosts: Hosts, scratch: Scratch, found: Comparison,
     in_use = records.sources(Sql(scratch.host, scratch.live), present)
     now = await records.read(in_use)
     then = await records.read(in_use | records.sources(Sql(scratch.host, scratch.socket), restored))
-    real = await reality.look(hosts, site.design.compute_hosts)
+    real = (await reality.look(hosts, site.design.compute_hosts)).preferring(then.places).preferring(now.places)
     corrected = corrections.corrected(then, real, restored)
-    remaining = (*differences.of_servers(corrected, real), *differences.of_volumes(then, now))
+    remaining = (*differences.of_servers(corrected, real, now), *differences.of_volumes(then, now))
     servers = tuple(each for each in real.domains if each in then.servers and then.servers[each].host)
     of_volumes = (*volumes.attachments(then, now, restored), *volumes.sizes(then, now, real, restored))
-    return Prospect((*corrections.find(then, real, restored), *of_volumes), remaining, real.silent, servers)
+    every = (*corrections.find(then, real, restored), *of_volumes, *evacuations.find(then, now, real, restored))
+    return Prospect(every, remaining, real.silent, servers)
 
 
 async def correct(site: Site, scratch: Scratch, prospect: Prospect) -> None:
@@ -86,13 +95,12 @@ async def unsolved(site: Site, hosts: Hosts) -> list[str]:
     if not (noted := pending.read(site.folder)):
         return []
     try:
-        server = Sql(await hosts.host(await active_on(hosts, site.design, NAME)), SOCKET)
-        names = {schema.name for schema in site.design.schemas}
-        tables = [table for table in records.TABLES if table[0] in names]
-        now = await records.read(records.sources(server, tables))
+        now = await records.in_use(hosts, site.design)
     except HostError:  # `status` reports that by itself
         pass
     else:
-        noted = pending.unsolved(noted, now, await reality.look(hosts, site.design.compute_hosts))
+        noted = pending.unsolved(
+            noted, now, (await reality.look(hosts, site.design.compute_hosts)).preferring(now.places)
+        )
     dismiss = f"To dismiss these differences after a restore, delete {site.folder / pending.FILE}."
     return [*(each.text for each in noted), dismiss] if noted else []

@@ -22,6 +22,7 @@ effects            the effects of a change on clients
 logs               `logs`: the merged journals
 monitoring         `serve` and `monitoring`: the live page, and files for Prometheus and Grafana
 status             `status`: the current state of the cluster
+audit              `audit`: the differences between the databases and the compute nodes
 verify             `verify`: run OpenStack's own tests against the cloud
 recover            `recover`: continue a service with one of two different copies of its data
 clean              `clean`: delete data that isn't in the cluster file any more

@@ -27,6 +27,7 @@ MODULES = {
     "plan": "converge",
     "apply": "converge",
     "status": "status",
+    "audit": "audit",
     "logs": "logs",
     "serve": "monitoring",
     "monitoring": "monitoring",

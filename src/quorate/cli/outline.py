@@ -15,6 +15,7 @@ SUMMARIES = {
     "plan": "Show the changes that `apply` would make. Changes nothing.",
     "apply": "Configure the hosts and the cluster as in the cluster file, and wait until the cluster is ready.",
     "status": "Show nodes, quorum, links, fencing, services, replication and failures.",
+    "audit": "Compare the records of Nova, Cinder, Neutron and Placement with the compute nodes. Changes nothing.",
     "logs": "Show the journals of all hosts as one, in order of time.",
     "serve": "Serve a read-only page with the live state of the cluster.",
     "monitoring": "Write Prometheus's scrape configuration and alert rules, and a dashboard for Grafana.",

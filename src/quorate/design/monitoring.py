@@ -1,4 +1,4 @@
-"""The exporter for Prometheus on each controller, with `metrics_port`. Its settings say what should run."""
+"""The exporter for Prometheus on each host, with `metrics_port`. On a controller, its settings say what should run."""
 
 import json
 from collections.abc import Iterable, Sequence
@@ -66,21 +66,23 @@ def exporters(cluster: Cluster, whole: Part, fence_devices: Sequence[FenceDesign
         },
         "backup_every": next((each.backup_every for each in whole.services if each.backup_every), None),
     }
-    addresses = {name: str(cluster.internal_address(name)) for name in cluster.nodes}
+    addresses = {name: str(cluster.internal_address(name)) for name in cluster.all_hosts}
+
+    def settings(name: str) -> str:
+        own = {**shared, **_own(name, whole)} if name in cluster.nodes else {"port": port}
+        own |= {"has_servers": True} if name in cluster.compute_nodes else {}
+        return json.dumps({"address": addresses[name], **own}, indent=1)
+
     return Part(
         files={
             name: (
                 launcher(PROGRAM, "units/exporter", restarts=(UNIT,)),
-                File(
-                    SETTINGS,
-                    (json.dumps({"address": address, **shared, **_own(name, whole)}, indent=1),),
-                    restarts=(UNIT,),
-                ),
+                File(SETTINGS, (settings(name),), restarts=(UNIT,)),
                 File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
             )
-            for name, address in addresses.items()
+            for name in addresses
         },
-        units=dict.fromkeys(cluster.nodes, (Unit(UNIT, enabled=True),)),
+        units=dict.fromkeys(addresses, (Unit(UNIT, enabled=True),)),
         listeners={name: (Listener(port, address, "exporter", Reach.NETWORK),) for name, address in addresses.items()},
     )
 

@@ -15,6 +15,8 @@ settling     waiting until the cluster is ready again after a fault or a change
 effects      what clients notice of a planned change
 journal      the merged journals of many hosts
 protection   servers that survive their compute node
+double_servers
+             servers that run on two compute nodes
 reserves     file systems that fill up, and certificates that expire
 scheduler    the reaction to a failure or a change, predicted by the cluster's own scheduler
 survey       the configuration of any running cluster, for `quorate check --live`

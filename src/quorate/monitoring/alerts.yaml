@@ -153,3 +153,23 @@ groups:
         annotations:
           summary: "{{ $labels.mountpoint }} on {{ $labels.node }} is nearly full, or will be in 30 days."
           runbook_url: docs/alerts.md#quoratefilesystemfills
+  # During a live migration, both nodes report the server for one scrape at most.
+  - name: quorate-servers
+    interval: 5s
+    rules:
+      - alert: QuorateServerRunsTwice
+        expr: >-
+          count by (cluster, server) (quorate_server_running) > 1
+        for: 25s
+        labels: {severity: critical}
+        annotations:
+          summary: "Server {{ $labels.server }} runs on {{ $value }} nodes."
+          runbook_url: docs/alerts.md#quorateserverrunstwice
+      - alert: QuorateHypervisorSilent
+        expr: >-
+          quorate_hypervisor_up == 0 or up{job="quorate-compute"} == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The servers on {{ $labels.node }} are unknown."
+          runbook_url: docs/alerts.md#quoratehypervisorsilent

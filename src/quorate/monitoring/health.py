@@ -8,7 +8,7 @@ from quorate.backup import warnings as backup_warnings
 from quorate.converge import compute_nodes
 from quorate.design.model import Design
 from quorate.hosts import Hosts
-from quorate.live import State, ovn, protection, reserves, unmet
+from quorate.live import State, double_servers, ovn, protection, reserves, unmet
 from quorate.live.protection import Protection
 from quorate.monitoring import last_survey
 from quorate.site import Site
@@ -45,11 +45,15 @@ async def look(site: Site, hosts: Hosts, state: State) -> Health:
     """Completes the state of the cluster."""
     reachable = tuple(node.name for node in state.nodes.values() if node.reachable)
     unused = await aside.look(hosts, site.design, reachable)
-    in_nova, of_stores, of_restore = await asyncio.gather(
-        compute_nodes.look(hosts, site.design), volume_stores.failures(hosts, site.cluster), cloud.unsolved(site, hosts)
+    in_nova, of_stores, of_restore, (twice, unknown) = await asyncio.gather(
+        compute_nodes.look(hosts, site.design),
+        volume_stores.failures(hosts, site.cluster),
+        cloud.unsolved(site, hosts),
+        double_servers.look(hosts, site.design.compute_hosts),
     )
     up = [name for name, word in in_nova.items() if word == compute_nodes.UP and name not in site.design.hosts]
     missing = [
+        *twice,
         *unmet(site.design, state),
         *of_stores,
         *await ovn.faults(hosts, site.design, (*reachable, *up)),
@@ -58,6 +62,7 @@ async def look(site: Site, hosts: Hosts, state: State) -> Health:
     warnings = [
         *backup_warnings.of_running(site, state),
         *of_restore,
+        *(f"{name} doesn't answer over SSH, so a server may run twice unnoticed." for name in up if name in unknown),
         *await clocks.look(hosts, reachable, up),
         *await reserves.look(hosts, site.design, (*reachable, *up)),
     ]

@@ -7,11 +7,9 @@ from collections.abc import Container, Iterator
 from dataclasses import dataclass, replace
 
 from quorate.reconcile.reality import Domain, Reality
-from quorate.reconcile.records import VOLUMES, Records, literal
+from quorate.reconcile.records import BINDINGS, VOLUMES, Records, literal
 from quorate.services.compute.after_restore import ALLOCATIONS, SERVERS
 from quorate.services.declaration import Table
-
-BINDINGS = ("neutron", "ml2_port_bindings")
 
 RUNS = "UPDATE nova.instances SET vm_state = 'active', power_state = 1, task_state = NULL WHERE uuid = {server};"
 MOVES = {
@@ -27,13 +25,16 @@ UPDATE neutron.ml2_port_bindings AS binding JOIN neutron.ports AS port ON port.i
 SET binding.host = {host} WHERE port.device_id = {server};
 UPDATE IGNORE neutron.ml2_port_binding_levels AS level JOIN neutron.ports AS port ON port.id = level.port_id
 SET level.host = {host} WHERE port.device_id = {server};""",
-    ALLOCATIONS: """
-UPDATE placement.allocations AS allocation
-JOIN placement.resource_providers AS old ON old.id = allocation.resource_provider_id AND old.name IN ({hosts})
-JOIN placement.resource_providers AS new ON new.name = {host}
-SET allocation.resource_provider_id = new.id WHERE allocation.consumer_id = {server};""",
 }
 """Nova would start a second copy on the earlier host, and OVN would cut the connections on the present one."""
+ALLOCATE = """
+UPDATE placement.allocations AS allocation
+JOIN placement.resource_providers AS old ON old.id = allocation.resource_provider_id
+JOIN nova.compute_nodes AS source ON source.uuid = old.uuid
+JOIN nova.compute_nodes AS target ON target.host = {host} AND target.deleted = 0
+JOIN placement.resource_providers AS new ON new.uuid = target.uuid
+SET allocation.resource_provider_id = new.id WHERE allocation.consumer_id = {server};"""
+"""A provider's name may differ from its host's: libvirt adds the domain, if the host has one."""
 IN_USE = "UPDATE cinder.volumes SET status = 'in-use', attach_status = 'attached' WHERE id = {volume};"
 
 
@@ -47,9 +48,12 @@ class Correction:
 
 def find(then: Records, reality: Reality, restored: Container[Table]) -> Iterator[Correction]:
     """The corrections of the tables that are restored."""
-    hosts = ", ".join(map(literal, sorted({*reality.hosts, *reality.silent})))
+    allocations = then.allocations or frozenset()
+    allocated = {consumer for consumer, _ in allocations} if ALLOCATIONS in restored else ()
     for domain in reality.domains.values():
-        yield from _of_server(domain, then, restored, hosts)
+        yield from _of_server(domain, then, restored)
+        if domain.id in allocated and (domain.id, domain.host) not in allocations:
+            yield Correction(ALLOCATE.format(server=literal(domain.id), host=literal(domain.host)))
     if SERVERS in restored and reality.domains:  # a new server must not get the name that libvirt has for another one
         following = max(domain.number for domain in reality.domains.values()) + 1
         yield Correction(
@@ -69,8 +73,8 @@ def corrected(then: Records, reality: Reality, restored: Container[Table]) -> Re
     return replace(then, servers={**then.servers, **moved})
 
 
-def _of_server(domain: Domain, then: Records, restored: Container[Table], hosts: str) -> Iterator[Correction]:
-    values = {"server": literal(domain.id), "host": literal(domain.host), "hosts": hosts}
+def _of_server(domain: Domain, then: Records, restored: Container[Table]) -> Iterator[Correction]:
+    values = {"server": literal(domain.id), "host": literal(domain.host)}
     name, record = f"Server {domain.name} ({domain.id})", then.servers.get(domain.id) if SERVERS in restored else None
     if record and domain.is_running and (record.state == "stopped" or record.task == "powering-off"):
         yield Correction(RUNS.format_map(values), f"{name} was off then. It keeps running.")

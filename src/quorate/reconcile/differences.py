@@ -1,12 +1,14 @@
 """Differences between the databases and reality that only an operator can solve, each with its command. Pure."""
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 
 from quorate.reconcile.reality import Domain, Reality
-from quorate.reconcile.records import Records
+from quorate.reconcile.records import Records, Server
 
 NEWER_SERVER, NEWER_VOLUME, DELETED_VOLUME = "newer-server", "newer-volume", "deleted-volume"
+DELETED_SERVER = "deleted-server"
 
 
 @dataclass(frozen=True)
@@ -16,21 +18,49 @@ class Difference:
     kind: str
     id: str
     text: str
+    server: str = ""
+    """The ID of the server that it concerns."""
 
 
-def of_servers(records: Records, reality: Reality) -> Iterator[Difference]:
-    """Servers, with their volumes and ports."""
+def of_servers(records: Records, reality: Reality, now: Records | None = None) -> Iterator[Difference]:
+    """Servers, with their volumes and ports. Before a restore, `now` has the records that it replaces."""
+    volumes, ports = defaultdict(list), defaultdict(list)
+    for server, volume in sorted(records.attachments):
+        volumes[server].append(volume)
+    for port, server in records.ports.items():
+        ports[server].append(port)
     for domain in reality.domains.values():
         if domain.id in records.servers:
-            yield from _of_known_server(domain, records)
+            found = _of_known_server(domain, records, volumes[domain.id], ports[domain.id])
+            yield from (replace(each, server=domain.id) for each in found)
         else:
             yield _unknown(domain)
     for identity, server in records.servers.items():
         if identity not in reality.domains and server.host in reality.hosts:
-            text = (
-                f"Server {server.name} isn't on {server.host} any more. Remove it: `openstack server delete {identity}`"
-            )
-            yield Difference("deleted-server", identity, text)
+            yield Difference(DELETED_SERVER, identity, _absent(identity, server, reality, now or Records()), identity)
+
+
+def _absent(identity: str, server: Server, reality: Reality, now: Records) -> str:
+    """A deletion also deletes volumes, so the lack of a domain is no reason for one."""
+    text = f"Server {server.name} ({identity}) isn't on {server.host} any more."
+    if identity in now.deleted_servers:
+        return f"{text} It was deleted. Remove its record: `openstack server delete {identity}`"
+    if identity in now.servers and now.servers[identity].state.startswith("shelved"):
+        text += " It was shelved. Don't start or delete it."
+    elif reality.silent:
+        return (
+            f"{text} It may be on {_some(reality.silent)}. Don't start or delete it. When these answer: `quorate audit`"
+        )
+    else:
+        text += " It may have been shelved or deleted. Don't start it."
+    return (
+        f"{text} Its data may be in an image or in volumes: `openstack image list --property instance_uuid={identity}; "
+        f"openstack server volume list {identity}`"
+    )
+
+
+def _some(hosts: Sequence[str]) -> str:
+    return " or ".join(hosts[:3]) + (f", or on {len(hosts) - 3} more" if hosts[3:] else "")
 
 
 def _unknown(domain: Domain) -> Difference:
@@ -38,12 +68,20 @@ def _unknown(domain: Domain) -> Difference:
     for device in domain.layered:
         text += f" Nova deletes its image in a day, unless you run there: `virsh blockpull {domain.id} {device}`."
     text += f" To remove it, run there: `virsh destroy {domain.id}; virsh undefine {domain.id}`"
-    return Difference(NEWER_SERVER, domain.id, text)
+    return Difference(NEWER_SERVER, domain.id, text, domain.id)
 
 
-def _of_known_server(domain: Domain, records: Records) -> Iterator[Difference]:
+def _of_known_server(
+    domain: Domain, records: Records, volumes: Sequence[str], ports: Sequence[str]
+) -> Iterator[Difference]:
     server, name = records.servers[domain.id], f"server {domain.name}"
-    if server.host != domain.host:
+    if server.task and server.is_moving:  # either host may have its only disk
+        text = (
+            f"The move of {name} ({domain.id}) is unfinished, in the task {server.task}. Remove none of its copies. "
+            f"Find the step that has failed: `openstack server migration list --server {domain.id}`"
+        )
+        yield Difference("busy-server", domain.id, text)
+    elif server.host != domain.host:
         text = (
             f"Server {domain.name} ({domain.id}) is on {domain.host}, and Nova has it on {server.host or 'no host'}. "
             f"Before you start or unshelve it, run on {domain.host}: `virsh destroy {domain.id}; virsh undefine "
@@ -68,8 +106,8 @@ def _of_known_server(domain: Domain, records: Records) -> Iterator[Difference]:
                 f"`openstack server add volume {domain.id} NEW_ID`"
             )
             yield Difference("unknown-volume", volume, text)
-    for owner, volume in sorted(records.attachments):
-        if owner == domain.id and volume not in domain.volumes:
+    for volume in volumes:
+        if volume not in domain.volumes:
             text = (
                 f"Volume {volume} was detached from {name}, and its next start would attach it again. Before that: "
                 f"`openstack server remove volume {domain.id} {volume}`"
@@ -82,8 +120,8 @@ def _of_known_server(domain: Domain, records: Records) -> Iterator[Difference]:
                 f"server add network {domain.id} NETWORK`"
             )
             yield Difference("newer-port", port, text)
-    for port, owner in records.ports.items():
-        if owner == domain.id and port not in domain.ports:
+    for port in ports:
+        if port not in domain.ports:
             text = f"Port {port} was detached from {name}. Remove it: `openstack server remove port {domain.id} {port}`"
             yield Difference("deleted-port", port, text)
 

@@ -5,15 +5,23 @@ from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from quorate.hosts import Host
+from quorate.design.model import Design
+from quorate.hosts import Host, Hosts
+from quorate.live import active_on
 from quorate.node.backups.scratch import client
-from quorate.services.compute.after_restore import SERVERS
+from quorate.services.compute.after_restore import ALLOCATIONS, SERVERS
+from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.services.declaration import Table
 from quorate.services.network.after_restore import PORTS
 
 ATTACHMENTS, VOLUMES = ("nova", "block_device_mapping"), ("cinder", "volumes")
 CINDER_ATTACHMENTS = ("cinder", "volume_attachment")
-TABLES = (SERVERS, ATTACHMENTS, VOLUMES, CINDER_ATTACHMENTS, PORTS)
+MOVES, NODES = ("nova", "migrations"), ("nova", "compute_nodes")
+PROVIDERS, BINDINGS = ("placement", "resource_providers"), ("neutron", "ml2_port_bindings")
+TABLES = (SERVERS, ATTACHMENTS, MOVES, NODES, VOLUMES, CINDER_ATTACHMENTS, PORTS, BINDINGS, ALLOCATIONS, PROVIDERS)
+RECENT = "COALESCE(updated_at, created_at) > UTC_TIMESTAMP() - INTERVAL 10 MINUTE"
+ENDED = "'confirmed', 'reverted', 'error', 'failed', 'completed', 'cancelled'"
+"""The states of a move that has ended. An evacuation is "done" until its source has removed its copy."""
 TIMEOUT = 300.0
 
 
@@ -47,6 +55,21 @@ class Server(NamedTuple):
     state: str
     host: str | None
     task: str | None = None
+    is_recent: bool = False
+    """Whether the row has changed in the last minutes."""
+
+    @property
+    def is_moving(self) -> bool:
+        """Whether two hosts may have a domain of it."""
+        return self.state == "resized" or (self.task or "").startswith(("migrating", "resize", "rebuild"))
+
+
+class Move(NamedTuple):
+    """A migration, resize or evacuation."""
+
+    server: str
+    kind: str
+    source: str | None
 
 
 class Volume(NamedTuple):
@@ -56,6 +79,7 @@ class Volume(NamedTuple):
     status: str
     size: int = 0
     """In GiB."""
+    is_recent: bool = False
 
 
 class Attachment(NamedTuple):
@@ -85,29 +109,65 @@ class Records:
     attachment_ids: Mapping[tuple[str, str], str] = field(default_factory=dict)
     """For each of `attachments`: the row of Cinder that Nova refers to."""
     cinder_attachments: Mapping[str, Attachment] = field(default_factory=dict)
+    moves: Mapping[str, Move] = field(default_factory=dict)
+    """Those that haven't ended."""
+    bindings: Mapping[str, str] = field(default_factory=dict)
+    """By port: the host that gets its traffic."""
+    allocations: frozenset[tuple[str, str]] | None = None
+    """A server or move, and a compute node on which it has resources. None without Placement."""
+    deleted_servers: frozenset[str] = frozenset()
+    completed_evacuations: frozenset[str] = frozenset()
+
+    @property
+    def places(self) -> dict[str, str | None]:
+        """The host of each server."""
+        return {identity: each.host for identity, each in self.servers.items()}
 
 
-async def read(sources: Mapping[Table, Sql]) -> Records:
-    """Reads each table from its server."""
+async def read(sources: Mapping[Table, Sql], *, with_history: bool = True) -> Records:
+    """Reads each table from its server. The history is what was deleted or completed, and can be much larger."""
 
     async def rows(table: Table, columns: str, condition: str = "TRUE") -> list[list[Any]]:
         return await sources[table].rows(table, columns, condition) if table in sources else []
 
-    servers = await rows(SERVERS, "uuid, display_name, vm_state, host, task_state", "deleted = 0")
+    async def past(table: Table, column: str, condition: str) -> frozenset[str]:
+        return frozenset(each for (each,) in await rows(table, column, condition)) if with_history else frozenset()
+
+    servers = await rows(SERVERS, f"uuid, display_name, vm_state, host, task_state, {RECENT}", "deleted = 0")
     attachments = await rows(
         ATTACHMENTS, "instance_uuid, volume_id, attachment_id", "deleted = 0 AND volume_id IS NOT NULL"
     )
-    volumes = await rows(VOLUMES, "id, display_name, status, size, deleted")
+    volumes = await rows(VOLUMES, f"id, display_name, status, size, {RECENT}", "NOT deleted")
+    moves = await rows(
+        MOVES, "uuid, instance_uuid, migration_type, source_compute", f"deleted = 0 AND status NOT IN ({ENDED})"
+    )
+    nodes = dict(await rows(NODES, "uuid, host", "deleted = 0"))  # a provider's name may have the host's domain
+    providers = {number: nodes[uuid] for number, uuid in await rows(PROVIDERS, "id, uuid") if uuid in nodes}
+    allocations = await rows(ALLOCATIONS, "consumer_id, resource_provider_id")
     in_cinder = await rows(CINDER_ATTACHMENTS, ", ".join(("id", *Attachment._fields)), "NOT deleted")
     return Records(
         {identity: Server(*rest) for identity, *rest in servers},
         frozenset((server, volume) for server, volume, _ in attachments),
-        {identity: Volume(*rest) for identity, *rest, deleted in volumes if not deleted},
-        frozenset(identity for identity, *_, deleted in volumes if deleted),
+        {identity: Volume(*rest) for identity, *rest in volumes},
+        await past(VOLUMES, "id", "deleted"),
         dict(await rows(PORTS, "id, device_id")),
         {(server, volume): identity for server, volume, identity in attachments if identity},
         {identity: Attachment(*rest) for identity, *rest in in_cinder},
+        {identity: Move(*rest) for identity, *rest in moves},
+        dict(await rows(BINDINGS, "port_id, host", "status = 'ACTIVE' AND host <> ''")),
+        frozenset((consumer, providers[number]) for consumer, number in allocations if number in providers)
+        if ALLOCATIONS in sources
+        else None,
+        await past(SERVERS, "uuid", "deleted <> 0"),
+        await past(MOVES, "uuid", "migration_type = 'evacuation' AND status = 'completed'"),
     )
+
+
+async def in_use(hosts: Hosts, design: Design) -> Records:
+    """Those of the running database, without the history. Raises HostError."""
+    server = Sql(await hosts.host(await active_on(hosts, design, NAME)), SOCKET)
+    names = {schema.name for schema in design.schemas}
+    return await read({table: server for table in TABLES if table[0] in names}, with_history=False)
 
 
 def sources(server: Sql, tables: Container[Table]) -> dict[Table, Sql]:

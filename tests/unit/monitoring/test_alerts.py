@@ -114,6 +114,7 @@ USED, AVAILABLE = of("quorate_filesystem_used_bytes"), of("quorate_filesystem_av
         ({of("quorate_certificate_expiry_timestamp_seconds"): 29 * 86400}, "CertificateExpires"),
         ({of("quorate_certificate_expiry_timestamp_seconds"): 31 * 86400}, ""),
         (reported(["cmp1 is silent"]), "ComputeNodeFailed"),
+        ({of("quorate_hypervisor_up"): 0}, "HypervisorSilent"),
         (reported(a="no room"), "ServersUnprotected"),
         (reported(a="opted out"), ""),
         ({USED: 90, AVAILABLE: 10}, "FilesystemFills"),
@@ -141,3 +142,19 @@ def test_prometheus_accepts_its_files_and_each_alert_has_its_page(tmp_path):
 def test_an_unusable_port_is_refused(port):
     (problem,) = work_out(load(test_reading.FILE + b"metrics_port: " + port, "lab.yaml")).problems
     assert problem.path == ("metrics_port",)
+
+
+@pytest.mark.parametrize(("first", "fires"), [("1x8", True), ("1 1 1 stale", False)], ids=["twice", "migration"])
+def test_a_second_copy_of_a_server_raises_an_alert_within_a_minute(tmp_path, first, fires):
+    """It begins just after the scrape at 15 s."""
+    series = {of("quorate_server_running", "cmp1", server="s"): first}
+    series[of("quorate_server_running", "cmp2", server="s")] = "_ _ 1x6"
+    firing = [{"labels": "{}", "value": 1}] * fires
+    check = {"expr": 'count(ALERTS{alertstate="firing"})', "eval_time": "60s", "exp_samples": firing}
+    inputs = [{"series": name, "values": values} for name, values in series.items()]
+    tests = [{"interval": "15s", "input_series": inputs, "promql_expr_test": [check]}]
+    (tmp_path / "alerts.yaml").write_text(prometheus.rules())
+    (tmp_path / "test.yaml").write_text(
+        json.dumps({"rule_files": ["alerts.yaml"], "evaluation_interval": "5s", "tests": tests})
+    )
+    subprocess.run(["promtool", "test", "rules", tmp_path / "test.yaml"], check=True)

@@ -102,3 +102,33 @@ def test_a_difference_stays_until_it_is_solved(tmp_path: Path) -> None:
     (tmp_path / pending.FILE).write_text("[")
     with pytest.raises(InputError, match="damaged"):
         pending.read(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("now", "silent", "words"),
+    [
+        (Records(deleted_servers=frozenset({"s1"})), ("cmp2",), "server delete s1"),
+        (Records({"s1": Server("web", "shelved_offloaded", None)}), (), "It was shelved"),
+        (Records({"s1": ACTIVE._replace(host="cmp2")}), ("cmp2",), "may be on cmp2"),
+        (Records(), (), "may have been shelved"),
+    ],
+)
+def test_a_deletion_is_advised_only_for_a_deleted_server(now: Records, silent: tuple[str, ...], words: str) -> None:
+    (found,) = differences.of_servers(AGREEING, real(silent=silent), now)
+    assert words in found.text
+    assert ("server delete" in found.text) == bool(now.deleted_servers)
+
+
+STATS = "Domain: 'instance-0000001a'\n  state.state=3\n  block.0.name=vdb\n  block.0.capacity=2130706432\n\n"
+
+
+@pytest.mark.parametrize(("second", "is_complete"), [("s1", True), ("s1 s2", False)])
+def test_only_a_domain_that_has_disappeared_may_lack(monkeypatch, second: str, is_complete: bool) -> None:
+    answers = iter(["s1 s2", f"{XML.replace('</domain>', chr(10) + '</domain>')}\n\n{STATS}", second])
+    monkeypatch.setattr(domains, "virsh", lambda *_: next(answers))
+    if is_complete:
+        (found,) = domains.servers()
+        assert (found["sizes"], found["is_paused"]) == ({"v1": 2}, True)
+    else:
+        with pytest.raises(SystemExit):
+            domains.servers()

@@ -3,36 +3,26 @@
 import asyncio
 
 import pytest
-from tests import mariadb
 
 from quorate.reconcile import records, volumes
 from quorate.reconcile.reality import Domain, Reality
-from quorate.reconcile.records import ATTACHMENTS, CINDER_ATTACHMENTS, VOLUMES, Attachment, Records, Sql, Volume
+from quorate.reconcile.records import ATTACHMENTS, CINDER_ATTACHMENTS, VOLUMES, Attachment, Records, Volume
+
+from .conftest import TABLES
 
 CINDER = (VOLUMES, CINDER_ATTACHMENTS)
-TABLES = f"""
-CREATE OR REPLACE DATABASE nova; CREATE OR REPLACE DATABASE cinder;
-CREATE TABLE nova.block_device_mapping (instance_uuid TEXT, volume_id TEXT, attachment_id TEXT, deleted INT);
-CREATE TABLE cinder.volumes (id TEXT, display_name TEXT, status TEXT, attach_status TEXT, size INT, deleted BOOL);
-CREATE TABLE cinder.volume_attachment (id CHAR(36) PRIMARY KEY, deleted BOOL, created_at DATETIME, deleted_at DATETIME,
-    {" TEXT, ".join(Attachment._fields)} TEXT);
+ROWS = """
 INSERT nova.block_device_mapping VALUES ('s1', 'v1', 'of-nova', 0);
-INSERT cinder.volumes VALUES ('v1', 'data', 'in-use', 'attached', 1, 0);
-INSERT cinder.volume_attachment SET id = 'of-cinder', deleted = 0, instance_uuid = 's1', volume_id = 'v1',
+INSERT cinder.volumes SET id = 'v1', status = 'in-use', size = 1;
+INSERT cinder.volume_attachment SET id = 'of-cinder', instance_uuid = 's1', volume_id = 'v1',
     attach_status = 'attached', attached_host = 'cmp1';
 """
 MOVED = Attachment("s1", "v1", attached_host="cmp2", connector="""{"host": "it's \\\\ cmp2"}""")
 
 
-@pytest.fixture(scope="module")
-def sql():
-    with mariadb.running() as server:
-        yield Sql(server, str(server.socket))
-
-
 def corrected(sql, restored, now, before="", **domains):
     async def work():
-        await sql.run(TABLES + before)
+        await sql.run(TABLES + ROWS + before)
         sources = records.sources(sql, (ATTACHMENTS, *CINDER))
         then, real = await records.read(sources), Reality(domains, frozenset())
         found = (*volumes.attachments(then, now, restored), *volumes.sizes(then, now, real, restored))

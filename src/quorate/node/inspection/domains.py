@@ -12,11 +12,13 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 
 NAME = re.compile(r"instance-([0-9a-f]{8,})")
 """Nova names a domain after the number of its row."""
+PAUSED = "3"
+"""VIR_DOMAIN_PAUSED."""
 
 
-def virsh(*words: str) -> str:
+def virsh(*words: str, seconds: int = 100) -> str:
     """The output of a command that only reads."""
-    command = ("virsh", "--readonly", "--connect=qemu:///system", *words)
+    command = ("timeout", str(seconds), "virsh", "--readonly", "--connect=qemu:///system", *words)
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
@@ -44,15 +46,37 @@ def has_local_disk(document: str) -> bool:
     return any(disk.get("type") != "network" and not disk.findtext("serial") for disk in disks)
 
 
-def sizes(server: "dict[str, Any]") -> dict[str, int]:
-    """The GiB of a running server's volumes. They are rounded up, because encryption takes some space."""
-    if not server["is_running"] or not server["volumes"]:
-        return {}
-    stats = dict(re.findall(r"block\.(\d+\.\w+)=(.*)", virsh("domstats", "--block", "--nowait", server["id"])))
-    capacities = {stats[key]: stats.get(key.replace("name", "capacity"), 0) for key in stats if key.endswith(".name")}
-    return {volume: math.ceil(int(capacities.get(device, 0)) / 2**30) for volume, device in server["volumes"].items()}
+def with_state(server: "dict[str, Any]", stats: str) -> "dict[str, Any]":
+    """Adds the output of `virsh domstats`. Sizes are GiB, rounded up, because encryption takes some space."""
+    found = dict(re.findall(r"^ +([\w.]+)=(.*)", stats, re.MULTILINE))
+    capacities = {found[key]: found.get(key.replace("name", "capacity"), 0) for key in found if key.endswith(".name")}
+    sizes = {volume: math.ceil(int(capacities.get(device, 0)) / 2**30) for volume, device in server["volumes"].items()}
+    return server | {"sizes": sizes if server["is_running"] else {}, "is_paused": found.get("state.state") == PAUSED}
+
+
+def executing() -> "list[str]":
+    """The UUIDs of the domains that can write to their disks. Raises OSError and CalledProcessError."""
+    return virsh("list", "--state-running", "--uuid", seconds=4).split()
+
+
+def servers() -> "list[dict[str, Any]]":
+    """One process of virsh describes all domains. A domain may disappear meanwhile, but no other may be missing."""
+    listed = virsh("list", "--all", "--uuid").split()
+    text = virsh(
+        "; ".join([*(f"dumpxml {each}" for each in listed), "domstats --state --block --nowait --list-active"])
+    )
+    documents = {
+        ET.fromstring(each).findtext("uuid"): each  # noqa: S314  libvirt has written it
+        for each in re.findall(r"^<domain .*?^</domain>", text, re.MULTILINE | re.DOTALL)
+    }
+    if (lacking := {*listed} - documents.keys()) and lacking.intersection(virsh("list", "--all", "--uuid").split()):
+        raise SystemExit("libvirt hasn't described all its domains")
+    of_stats = re.findall(
+        r"^Domain: 'instance-([0-9a-f]+)'\n((?: .*\n)*)", text.rpartition("</domain>")[2], re.MULTILINE
+    )
+    stats = {int(number, 16): lines for number, lines in of_stats}
+    return [with_state(each, stats.get(each["number"], "")) for each in map(describe, documents.values()) if each]
 
 
 if __name__ == "__main__":
-    described = (describe(virsh("dumpxml", each)) for each in virsh("list", "--all", "--uuid").split())
-    print(json.dumps([each | {"sizes": sizes(each)} for each in described if each]))
+    print(json.dumps(servers()))

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -IS
-"""Answers each HTTP request with this controller's metrics for Prometheus: `exporter SETTINGS`.
+"""Answers each HTTP request with this host's metrics for Prometheus: `exporter SETTINGS`.
 
 It needs root for Pacemaker, so it never interprets a request. Answers are reused for `FRESH` seconds: many requests
 take no processor time from the cluster. The settings are those of `quorate.design.monitoring`.
@@ -11,12 +11,13 @@ import contextlib
 import json
 import re
 import socket
+import subprocess
 import sys
 import time
 from xml.etree import ElementTree
 
 from quorate.node.evacuation.properties import OPTED_OUT
-from quorate.node.inspection import host, reserves
+from quorate.node.inspection import domains, host, reserves
 from quorate.node.inspection.files import read
 
 TYPE_CHECKING = False
@@ -46,6 +47,8 @@ METRICS = CONDITIONS | {
     "ready": "All conditions hold on this node.",
     "failed_actions": "Failed actions in Pacemaker's history.",
     "compute_problems": "Compute nodes that are silent, in recovery, or have a failing fence device.",
+    "hypervisor_up": "libvirt has listed the servers of this compute node.",
+    "server_running": "A server runs on this compute node, and isn't paused.",
     "servers_running": "Running servers.",
     "servers_unprotected": "Those that would stop with their compute node, and haven't opted out.",
     "backup_interval_seconds": "The time between scheduled backups.",
@@ -80,6 +83,25 @@ def samples(settings: Mapping[str, Any], answer: Mapping[str, Any]) -> Iterator[
     for point, (used, available) in reserves.space(settings["folders"]).items():
         yield "filesystem_used_bytes", {"mountpoint": point}, used
         yield "filesystem_available_bytes", {"mountpoint": point}, available
+
+
+def _of_hypervisor() -> Iterator[Sample]:
+    """Prometheus compares these lists. Nova doesn't know of a second copy."""
+    try:
+        running = domains.executing()
+    except (OSError, subprocess.CalledProcessError):
+        yield "hypervisor_up", {}, False
+    else:
+        yield "hypervisor_up", {}, True
+        yield from (("server_running", {"server": each}, 1) for each in running)
+
+
+def measured(settings: Mapping[str, Any]) -> Iterator[Sample]:
+    """The metrics of a controller, of a compute node, or of a host that is both."""
+    if "request" in settings:
+        yield from samples(settings, host.answer(settings["request"]))
+    if settings.get("has_servers"):
+        yield from _of_hypervisor()
 
 
 def _servers(report: Mapping[str, Any]) -> Iterator[Sample]:
@@ -159,7 +181,7 @@ def main(path: str) -> None:
             client.settimeout(REQUEST_TIMEOUT)
             with client:
                 if time.monotonic() - made > FRESH:
-                    body = exposition(samples(settings, host.answer(settings["request"]))).encode()
+                    body = exposition(measured(settings)).encode()
                     made = time.monotonic()
                 with contextlib.suppress(OSError):
                     client.recv(65536)
