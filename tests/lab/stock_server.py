@@ -1,7 +1,5 @@
 """Creates a server with the commands of docs/external-networks.md, and connects to it; a program for the lab.
 
-    stock_server.py [--volume]
-
 It prints the server's answer. The stock client runs in this process, so that it is loaded only once.
 """
 
@@ -53,10 +51,9 @@ if __name__ == "__main__":
     image()
     network()
     options = "--image stock --flavor stock --network private --security-group web --use-config-drive --wait"
-    if "--volume" in sys.argv:
-        volume = openstack("volume create --size 1 -f value -c id stock")
-        await_that(lambda: openstack("volume show -f value -c status stock") == "available", 300)
-        options += f" --block-device uuid={volume},source_type=volume,destination_type=volume"
+    volume = openstack("volume create --size 1 -f value -c id stock")
+    await_that(lambda: openstack("volume show -f value -c status stock") == "available", 300)
+    options += f" --block-device uuid={volume},source_type=volume,destination_type=volume"
     openstack(f"server create {options} stock")
     floating = openstack("floating ip create -f value -c floating_ip_address internet")
     openstack(f"server add floating ip stock {floating}")

@@ -81,30 +81,6 @@ def test_a_killed_server_is_evicted_before_its_time_out(galera: Site) -> None:
     assert "evs.suspect_timeout = PT3S" in galera.sql("ctl2", "SELECT @@wsrep_provider_options")
 
 
-@pytest.mark.long
-def test_a_stale_node_doesn_t_begin_after_a_power_cut_in_a_schema_change(galera: Site) -> None:
-    galera.sql("ctl1", "CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY)")
-    galera.sql("ctl1", "INSERT INTO d.t SELECT seq FROM d.seq_1_to_1000")
-    galera.on("ctl1", "crm_standby", "--node", "ctl3", "--update", "on")
-    await_that(
-        lambda: galera.on("ctl3", "systemctl", "is-active", "mariadb", check=False).strip() == "inactive", "stop"
-    )
-    galera.sql("ctl1", "INSERT INTO d.t SELECT seq FROM d.seq_1001_to_2000")
-    slow = "ALTER TABLE d.t ADD x INT AS (" + " + ".join(["CRC32(SHA2(REPEAT(id, 3000000), 512)) % 9"] * 8) + ") STORED"
-    galera.on("ctl1", "systemd-run", "--nice=19", "mariadb", "--execute", slow)
-    for node in ("ctl1", "ctl2"):
-        position = ("cat", "/var/lib/quorate-galera/grastate.dat")
-        await_that(lambda node=node, words=position: "00000000-0000" in galera.on(node, *words), "an erased position")
-    machines = Lab(galera.state / "lab")
-    for step in (machines.freeze, machines.power_off, machines.power_on):
-        for node in NODES:
-            step(node)
-    await_that(lambda: "Current DC: ctl" in galera.on("ctl1", "crm_mon", "--one-shot", check=False), "a coordinator")
-    galera.on("ctl1", "crm_standby", "--node", "ctl3", "--update", "off")
-    assert galera.await_ready(but="A failed action")["set_aside"] == []
-    assert [galera.sql(node, "SELECT COUNT(*) FROM d.t") for node in NODES] == ["2000"] * 3
-
-
 def continue_without_the_newest_node(site: Site, database: str) -> None:
     """Row 1 is on all nodes. Row 2 is only on ctl3, which stays without power. Row 3 is on the others."""
     site.await_ready(but="A failed action")

@@ -92,7 +92,7 @@ def test_the_paths_of_a_server_fail(cloud: Site, fault: str, on: str) -> None:
 
 
 def test_the_stock_client_creates_a_server_with_a_volume(cloud: Site) -> None:
-    assert json.loads(cloud.run("stock_server", "--volume"))["failed"] == 0
+    assert json.loads(cloud.run("stock_server"))["failed"] == 0
     openstack(cloud, "server", "delete", "--wait", "stock")
     openstack(cloud, "volume", "delete", "stock")
 
