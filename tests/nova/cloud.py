@@ -11,13 +11,21 @@ from nova.tests.functional.api.client import OpenStackApiException
 
 from quorate.node.evacuation import stages
 from quorate.node.evacuation.nova import HOST, Nova
-from quorate.node.patches import evacuation_records, evacuation_target, failed_cells, fenced_nodes, stale_calls
+from quorate.node.patches import (
+    evacuation_records,
+    evacuation_target,
+    failed_cells,
+    fenced_nodes,
+    paused_servers,
+    stale_calls,
+)
 from quorate.node.shared.cloud import VERSIONS, Rejected
 
 evacuation_records.guard_claims()
 evacuation_target.install()
 failed_cells.install()
 fenced_nodes.guard_evacuation()
+paused_servers.install()
 
 
 class Apis:

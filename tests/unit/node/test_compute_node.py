@@ -39,7 +39,7 @@ def run(folder: Path, answers: str) -> subprocess.CompletedProcess[str]:
         (folder / path).write_text(content)
         (folder / path.partition("/")[0] / "__init__.py").touch()  # otherwise one that is installed comes first
     patches = ("neutron_retries", "compute_identity", "compute_record", "snapshot_locations")
-    patches += ("shared_disks", "stale_calls")
+    patches += ("shared_disks", "stale_calls", "paused_servers")
     write_modules(folder, "patches/compute_node", {f"patches/{name}": NO_PATCH for name in patches})
     text = node.source("patches/compute_node")
     assert "\nINTERVAL = 5\n" in text

@@ -26,6 +26,7 @@ evacuation_records  lets only one target claim an evacuation, and revokes stalle
 evacuation_target   removes a server whose evacuation was interrupted
 shared_disks        keeps an automatic evacuation from replacing a server's disk
 stale_calls         refuses queued calls for a server that has left
+paused_servers      starts an active server after a boot, even if its QEMU was paused
 crashed_servers     restarts a server whose QEMU has crashed
 network_api         Neutron's API, loaded once for all its processes
 network_workers     Neutron's other programs, loaded once for all of them

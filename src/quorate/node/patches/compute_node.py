@@ -21,6 +21,7 @@ from quorate.node.patches import (
     evacuation_target,
     fenced_nodes,
     neutron_retries,
+    paused_servers,
     shared_disks,
     snapshot_locations,
     stale_calls,
@@ -65,6 +66,7 @@ report.SchedulerReportClient = placement
 host.get_connection = connection
 for patch in (neutron_retries, compute_identity, compute_record, snapshot_locations, shared_disks, stale_calls):
     patch.install()
+paused_servers.install()
 fenced_nodes.bar_start()
 if os.environ.get("QUORATE_EVACUATE"):
     evacuation_target.install()
