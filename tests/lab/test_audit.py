@@ -78,7 +78,8 @@ def test_the_commands_repair_damaged_records(reference: Site) -> None:
 
     openstack(reference, "server", "stop", "first")
     await_state(reference, "SHUTOFF")
-    ask, (*refresh, _) = found["unknown-attachment"]
+    (_, *release), ask, (*refresh, _) = found["unknown-attachment"]
+    openstack(reference, *release)
     connector = reference.on(guest.host, "sh", "-c", '"$@" 2>/dev/null', "sh", *ask)
     reference.on("ctl1", "sh", "-c", 'printf %s "$1" >/tmp/connector', "sh", connector)
     reference.on("ctl1", *refresh, "/tmp/connector")

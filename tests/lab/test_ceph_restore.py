@@ -91,6 +91,7 @@ def test_servers_and_volumes_are_safe_in_a_restore_of_everything(reference: Site
     assert reference.on(before[HOST], *process) == qemu
     openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
     assert first(reference)[HOST] != before[HOST]
+    reference.quorate("audit")
     openstack(reference, "server", "remove", "volume", "first", volume)
     reference.quorate("backup", "--to", str(tmp_path))  # with the replaced ones, it has over 1,024 tables
     reference.quorate("backup", "clean", "--yes")

@@ -128,9 +128,10 @@ def _of_volume(volume: str, domain: Domain, known: Records) -> Iterator[Differen
     if attachment and attachment not in known.cinder_attachments:
         text = (
             f"Cinder doesn't know the attachment of volume {volume}, so a reboot would take it away from server "
-            f"{domain.name}. Stop the server. Run on {domain.host}: `nova-manage volume_attachment get_connector "
-            "--json`. Save the output as FILE on a controller, and run there: `runuser -u nova -- nova-manage "
-            f"volume_attachment refresh {domain.id} {volume} FILE`"
+            f"{domain.name}. Stop the server, and run `openstack volume set --state available --detached {volume}`. "
+            f"Run on {domain.host}: `nova-manage volume_attachment get_connector --json`. Save the output as FILE on a "
+            "controller, and run there: `runuser -u nova -- nova-manage volume_attachment refresh "
+            f"{domain.id} {volume} FILE`"
         )
         yield Difference("unknown-attachment", volume, text, domain.id)
     if (real := domain.sizes.get(volume, 0)) > (recorded := known.volumes[volume].size):
