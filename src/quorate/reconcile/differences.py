@@ -25,10 +25,10 @@ class Difference:
 def of_servers(records: Records, reality: Reality, now: Records | None = None) -> Iterator[Difference]:
     """Servers, with their volumes and ports. Before a restore, `now` has the records that it replaces."""
     volumes, ports = defaultdict(list), defaultdict(list)
-    for server, volume in sorted(records.attachments):
-        volumes[server].append(volume)
-    for port, server in records.ports.items():
-        ports[server].append(port)
+    for owner, volume in sorted(records.attachments):
+        volumes[owner].append(volume)
+    for port, owner in records.ports.items():
+        ports[owner].append(port)
     for domain in reality.domains.values():
         if domain.id in records.servers:
             found = _of_known_server(domain, records, volumes[domain.id], ports[domain.id])
