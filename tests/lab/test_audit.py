@@ -42,6 +42,13 @@ def test_a_server_that_runs_twice_is_found(reference: Site) -> None:
         assert "runs on cmp1 and cmp2" in reference.json("status", status=1)["missing"][0]
         (found,) = reference.json("audit", status=1)["differences"]
         assert f"Run on {other} at once" in found["text"]
+
+        reference.on(other, "virsh", "suspend", found["id"])
+        assert "runs on cmp1" not in str(reference.json("status", status=None)["missing"])
+        reference.sql("ctl1", "UPDATE cinder.volumes SET size = size - 1 WHERE display_name = 'first'")
+        kinds = [each["kind"] for each in reference.json("audit", status=1)["differences"]]
+        reference.sql("ctl1", "UPDATE cinder.volumes SET size = size + 1 WHERE display_name = 'first'")
+        assert kinds == ["leftover-copy", "larger-volume"]
         reference.on(other, *commands(found)[0])
         reference.quorate("audit")
 
