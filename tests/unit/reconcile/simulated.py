@@ -55,7 +55,7 @@ async def cloud(sql, folder, nodes, servers):
 
     async def answer(process):
         is_program = await process.stdin.read()
-        own = domains[process.get_extra_info("username")] if is_program else ""  # the other command tests sudo
+        own = domains[process.get_extra_info("username")] if is_program else 0  # `id -u`: the user is root
         process.stdout.write(json.dumps(own))
         process.exit(own is None)
 
@@ -80,7 +80,7 @@ async def measure(sql, folder, nodes, servers):
         for _ in range(5):
             began, found = time.monotonic(), await look()
             seconds.append(time.monotonic() - began)
-            assert (found.servers, found.differences) == (servers, ())
+            assert (found.servers, found.differences) == (servers, ()), found.silent or found.differences[:3]
     grown = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss - before
     print(f"median of five: {statistics.median(seconds):.1f} s; memory: {grown >> 10} MiB more")
 
