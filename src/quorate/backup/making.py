@@ -1,5 +1,6 @@
 """Makes a backup of the running database."""
 
+import asyncio
 import hashlib
 
 from quorate import node
@@ -22,7 +23,9 @@ async def make(host: Host, socket: str, target: Target, cluster: str, key: bytes
 
     The changes since the backup before are added to that one. So all moments until the new backup can be restored.
     """
-    installations, name = await logs.enrol(host, socket), new_name()
+    installations, taken = await logs.enrol(host, socket), await target.names(cluster)
+    while (name := new_name()) in taken:  # noqa: ASYNC110  a small backup takes less than the second in its name
+        await asyncio.sleep(0.1)
     # The program on the node waits longer than this side, which knows the reason.
     request = {"socket": socket, "key": age.public(key), "patience": IO_TIMEOUT * 1.5}
     size, hash_, shown = 0, hashlib.sha256(), 1

@@ -67,6 +67,14 @@ def test_the_next_backup_completes_the_changes_of_the_last(
     assert asyncio.run(logs.copied(target, new, key)) == Copied((), new.time)
 
 
+def test_a_backup_in_the_same_second_replaces_no_other(
+    sshd: Sshd, server: Server, target: Target, key: bytes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    first, second = "20270101T000000Z", "20270101T000001Z"
+    monkeypatch.setattr(making, "new_name", iter([first, first, second]).__next__)
+    assert [asyncio.run(backed_up(sshd, server, target, key)).name for _ in range(2)] == [first, second]
+
+
 def test_a_gap_in_the_logs_is_a_failure(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
     made = asyncio.run(backed_up(sshd, server, target, key))
     server.ask("FLUSH BINARY LOGS")
