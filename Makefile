@@ -53,7 +53,7 @@ MINUTES = inf
 test-long: setup
 	.venv/bin/python -m tests.long --minutes '$(MINUTES)' --only '$(ONLY)'
 
-# About ten minutes on 2 cores, no root. One folder, file or test: make unit T=tests/unit/cluster
+# About six minutes on 2 cores, no root. One folder, file or test: make unit T=tests/unit/cluster
 # Many tests wait for something, so more of them run at once than there are processors.
 T = tests/unit
 unit: setup
