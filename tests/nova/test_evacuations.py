@@ -15,8 +15,8 @@ from . import cloud
 class Evacuations(cloud.Cloud):
     def evacuate(self, target):
         """Returns when the target has concluded it."""
+        ended = []
         with mock.patch.object(evacuation_target, "_insist", side_effect=lambda work: ended.append(work())):
-            ended = []
             self.nova.act(self.server, "evacuate", host=target)
             self.await_that(lambda: ended)
 

@@ -23,7 +23,7 @@ settings.register_profile("quorate", deadline=None, suppress_health_check=[Healt
 settings.load_profile("quorate")
 
 
-# Each full garbage collection would examine thousands of tests and modules. That was a fifth of the workers' time.
+# Each full garbage collection would examine thousands of tests and modules.
 gc.set_threshold(50_000, 10, 10)
 
 

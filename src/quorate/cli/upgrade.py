@@ -40,22 +40,23 @@ def upgrade(
 ) -> None:
     """Install package updates on all hosts, one at a time, with a reboot where it is needed."""
     site = Site.open(file)
-    saved = site.cluster.services.database.on if site.cluster.services.database and not no_backup else ()
+    database = site.cluster.services.database
+    backup_hosts = database.on if database and not no_backup else ()
     with only_one(site.enter()):
-        if not (due := asyncio.run(_announce(site, saved))):
+        if not (due := asyncio.run(_announce(site, backup_hosts))):
             print("No host has updates to install.")
         if dry_run or not due:
             return
         if not yes:
             typer.confirm("Upgrade these hosts?", abort=True)
-        if saved:
+        if backup_hosts:
             backup.make(site, backup_to)
         asyncio.run(_upgrade(site, due))
     print(f"Upgraded: {', '.join(each.name for each in due)}.")
 
 
-async def _announce(site: Site, saved: Sequence[str]) -> list[Candidate]:
-    """Prints the updates and their effects. Raises Refused with all blockers. The backup may use any of `saved`."""
+async def _announce(site: Site, backup_hosts: Sequence[str]) -> list[Candidate]:
+    """Prints the updates and their effects. Raises Refused with all blockers."""
     async with site.hosts() as hosts:
         with progress().phase("Look for updates"):
             found = await upgrading.survey(site, hosts)
@@ -63,7 +64,7 @@ async def _announce(site: Site, saved: Sequence[str]) -> list[Candidate]:
         due = [each for each in found if each.is_due]
         blockers = [f"{each.name}: {blocker}" for each in found for blocker in each.blockers]
         if due and not blockers:
-            blockers += await _without_backup(hosts, saved)
+            blockers += await _without_backup(hosts, backup_hosts)
         if due and not due[0].has_begun and not (blockers := blockers + await _faults(site, hosts)):
             expected = []
             for each in due:

@@ -164,7 +164,7 @@ class Authority:
         for name, names in self._wanted.items():
             path = self.folder / f"{name}.pem"
             if not path.exists():
-                shutil.rmtree(path.with_suffix(EARLIER), ignore_errors=True)  # the operator wants a new key
+                _forget_earlier(path)  # the operator wants a new key
                 write_new(path, self._issue(name, names))
                 made.append(path.name)
             elif why := self._outdated(path, names):
@@ -173,7 +173,7 @@ class Authority:
         return Settled(tuple(made), renewed)
 
     def _renew(self, path: Path, names: Names) -> None:
-        """Keeps a certificate that only has other names, and uses it again if the cluster file returns to these.
+        """Replaces a certificate. If its names have changed, it is kept for a return to the earlier names.
 
         The hosts still have it after `plan` or a refused `apply`. A new one would be a change, with restarts.
         """
@@ -182,7 +182,7 @@ class Authority:
             folder.mkdir(mode=0o700, exist_ok=True)
             replace_file(folder / f"{present.serial_number:x}.pem", read(path, private=True))
         else:
-            shutil.rmtree(folder, ignore_errors=True)
+            _forget_earlier(path)
         if usable := [each for each in folder.glob("*.pem") if not self._outdated(each, names)]:
             max(usable, key=lambda each: each.stat().st_mtime_ns).replace(path)
         else:
@@ -309,6 +309,11 @@ class Authority:
 
 
 _NEW_CA = f"For a new CA, remove {CA} and {CA_KEY} and run `quorate init`. All clients then need the new {CA}."
+
+
+def _forget_earlier(path: Path) -> None:
+    if (folder := path.with_suffix(EARLIER)).exists():
+        shutil.rmtree(folder)
 
 
 def _is_issued_by_quorate(certificate: x509.Certificate) -> bool:

@@ -1,7 +1,7 @@
 """Compares the databases in use with the compute nodes. Changes nothing.
 
-Users keep working meanwhile. So an object with recent work in progress is left out, and a difference counts only if a
-second look finds it, too.
+The cloud stays in use. So objects with a recent task are left out, and a difference counts only if a second look
+confirms it.
 """
 
 import asyncio

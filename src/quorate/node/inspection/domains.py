@@ -60,7 +60,7 @@ def executing() -> "list[str]":
 
 
 def servers() -> "list[dict[str, Any]]":
-    """One process of virsh describes all domains. A domain may disappear meanwhile, but no other may be missing."""
+    """Describes all domains with one process of virsh. Fails if one is missing in its output and still exists."""
     listed = virsh("list", "--all", "--uuid").split()
     text = virsh(
         "; ".join([*(f"dumpxml {each}" for each in listed), "domstats --state --block --nowait --list-active"])

@@ -66,7 +66,7 @@ def install() -> None:
 
 
 def _conclude(manager: Any, context: Any, **filters: str) -> None:
-    """Ends the claims of this node. A user may have deleted the server meanwhile, and with it the record."""
+    """Ends the claims of this node. Includes deleted ones: the deletion of a server also deletes its records."""
     context = context.elevated(read_deleted="yes")
     for record in evacuations(context, CLAIMED, **filters):
         if record.dest_compute != manager.host:
