@@ -15,7 +15,7 @@ from quorate.credentials.secrets import Secrets, new_ceph_key
 from quorate.design import purge
 from quorate.drill.probes.block_storage import BLOCKS
 from quorate.drill.server.first import HOST
-from quorate.services.blocks import ceph
+from quorate.services.blocks import ceph, node_programs
 from quorate.verify.configuration import PREFIX
 
 from .conftest import Site, await_that
@@ -107,6 +107,12 @@ def test_the_disk_of_a_server_is_a_clone_of_its_image(reference: Site) -> None:
     pool = load(reference.file.read_bytes(), str(reference.file)).ceph.pools["servers"]
     disk = json.loads(reference.on(server[HOST], *rbd, "info", f"{pool}/{server['id']}_disk"))
     assert disk["parent"]["image"] in str(server["image"])
+
+
+def test_a_broken_tls_connection_leaves_the_others_alone(reference: Site) -> None:
+    program = Path(__file__).with_name("broken_tls.py").read_text()
+    python = (*node_programs.as_user("root"), "python3", "-W", "ignore", "-c", program)
+    assert reference.on("ctl1", *python, "/etc/quorate/tls/dashboard.pem").strip() == "TimeoutError"
 
 
 def test_glance_has_its_standard_metadata_definitions(reference: Site) -> None:
