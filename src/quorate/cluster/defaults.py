@@ -337,7 +337,8 @@ def _api(
             return work_out_network(worked, written, api, hypervisors)
         disks, why = (CEPH, HAS_CEPH) if has_ceph else ("local", "needs no external storage")
         disks = worked.choose((*path, "disks"), written.disks, disks, why)
-        return Compute(**dict(api), disks=disks, evacuation=work_out_evacuation(worked, written, len(hypervisors)))
+        evacuation = work_out_evacuation(worked, written, len(hypervisors))
+        return Compute(**dict(api), disks=disks, evacuation=evacuation, **worked.given(path, written, "move_encrypted"))
     return api
 
 

@@ -306,6 +306,8 @@ class Compute(SingleThreadedApi):
     disks: str = "local"
     """Where servers have the disks that aren't volumes: `local` or `ceph`."""
     evacuation: Evacuation | None = None
+    move_encrypted: bool = False
+    """Whether Nova's account may read the keys of all volumes."""
 
 
 class NetworkService(SingleThreadedApi):

@@ -207,6 +207,7 @@ class WrittenCompute(WrittenApi):
     evacuate: Flag = None
     evacuate_after: Silence = None
     evacuate_at_most: Count = None
+    move_encrypted: Flag = None
     processes: Processes = None
     max_processes: Processes = None
 

@@ -18,6 +18,7 @@ def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
         _arbitrator_is_a_third_node,
         _volume_keys_have_a_volume,
         _bucket_keys_have_a_bucket,
+        _shared_keys_have_a_key_manager,
         _schedules_can_be_kept,
         _required_services_are_declared,
         _compute_nodes_have_their_services,
@@ -153,6 +154,18 @@ def _bucket_keys_have_a_bucket(written: WrittenCluster, cluster: Cluster) -> Ite
                 at_key=True,
                 severity=Severity.WARNING,
             )
+
+
+def _shared_keys_have_a_key_manager(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
+    if cluster.services.compute and cluster.services.compute.move_encrypted and not cluster.services.key_manager:
+        yield Problem(
+            "bad-setting",
+            ("services", "compute", "move_encrypted"),
+            "`move_encrypted` has no effect without a key manager",
+            todo="Add `key-manager:` under `services`, or remove this key.",
+            also=(("services",),),
+            at_key=True,
+        )
 
 
 def _schedules_can_be_kept(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:

@@ -188,7 +188,7 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
     if isinstance(service, SingleThreadedApi):
         spelled |= {"processes": service.processes, "max_processes": service.max_processes}
     if isinstance(service, Compute):
-        spelled |= {"disks": service.disks}
+        spelled |= {"disks": service.disks} | ({"move_encrypted": True} if service.move_encrypted else {})
     if isinstance(service, Compute) and (own := service.evacuation):
         spelled |= {
             "evacuate": True,

@@ -10,7 +10,7 @@ from quorate.cluster.evacuation import racks
 from quorate.cluster.model import Cluster
 from quorate.design import fencing
 from quorate.design.model import FenceDesign
-from quorate.services import block_storage, compute, identity, openstack, placement
+from quorate.services import block_storage, compute, identity, key_manager, openstack, placement
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.parts import File, Part, Secret, Unit, join
 
@@ -58,7 +58,7 @@ def recovery(cluster: Cluster) -> Part:
         "addresses": {name: [str(link.address.ip) for link in node.links.values()] for name, node in nodes.items()},
         "devices": {name: [*map(_device, devices.get(name, ()))] for name in nodes},
     }
-    if cluster.services.key_manager and cluster.services.block_storage:  # otherwise no volume is encrypted
+    if key_manager.pins_servers(cluster):
         settings["block-storage"] = f"https://{cluster.front.ip}:{block_storage.PORT}"
     files = (
         launcher(PROGRAM, "evacuation/daemon", restarts=(UNIT,)),

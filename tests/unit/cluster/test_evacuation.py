@@ -12,6 +12,7 @@ from quorate.errors import InputError
 from quorate.live.protection import Protection
 from quorate.monitoring import last_survey
 from quorate.proof.site_findings import findings
+from quorate.services import key_manager
 
 PLAIN = (Path(__file__).parents[3] / "examples/cloud-ceph.yaml").read_text()
 NODES = '{"cmp[1-9]": {bmc: {ipmi: "10.29.0.10[1-9]"}}}'
@@ -81,3 +82,16 @@ def test_check_has_the_last_complete_survey(tmp_path):
     assert "2 of 3" in said and "a (no room)" in said and "rack r1" in said
     assert after(Protection(["no report"])) == said
     assert not after(Protection([], 3, {"a": "opted out"}))
+
+
+@pytest.mark.parametrize("moves", [False, True])
+def test_nova_reads_the_keys_of_volumes_only_with_move_encrypted(moves):
+    written = text(f"evacuate: true, move_encrypted: {str(moves).lower()}")
+    design = work_out(load(written.replace(b"services:\n", b"services:\n  key-manager:\n"), "f"))
+    files = {each.path: each.content[0] for each in design.hosts["ctl1"].files if each.content}
+    (account,) = (each for each in design.accounts if each.name == "nova")
+    assert (key_manager.READER in account.roles, key_manager.READER in files[key_manager.POLICY]) == (moves, moves)
+    assert ("block-storage" in json.loads(files[evacuation.SETTINGS])) != moves, "else it leaves such servers down"
+    if moves:
+        with pytest.raises(InputError, match="no effect without a key manager"):
+            load(written, "f")

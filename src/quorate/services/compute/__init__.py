@@ -67,6 +67,8 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
             for variable in openstack.single_process(compute, CONFIG, section, "workers")
         ),
     )
+    account = openstack.account(NAME, "nova", is_admin=True)
+    of_keys = (key_manager.READER,) if key_manager.shares_keys(cluster) else ()
     service = Service(
         name=NAME,
         project="nova",
@@ -85,7 +87,7 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
             replace(cell1, cell=second),
         ),
         endpoints=(openstack.endpoint("compute", "nova", "Compute", PORT, cluster, "/v2.1"),),
-        accounts=(openstack.account(NAME, "nova", is_admin=True),),
+        accounts=(replace(account, roles=(*account.roles, *of_keys)),),
     )
     return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
 

@@ -10,12 +10,18 @@ from quorate.services import openstack
 from quorate.services.blocks.fingerprints import fingerprint
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service, Settings
-from quorate.services.parts import Part, Secret
+from quorate.services.parts import File, Part, Secret
 
 NAME = "key-manager"
 PORT = 9311
+UNIT = "barbican-api.service"
 KEY = "key-manager-key"
 """The secret that replaces Barbican's default key, which is public."""
+READER = "key-reader"
+"""The role of Nova's account with `move_encrypted`."""
+POLICY = "/etc/barbican/policy.d/50-quorate.yaml"
+READS_ALL = f"""secret_acl_read: "'read':%(target.secret.read)s or role:{READER}"\n"""
+"""The role counts as an entry in each secret's access list, which permits only reading."""
 
 
 class FernetKey(Secret):
@@ -42,14 +48,24 @@ def blueprint(key_manager: Api, cluster: Cluster) -> Part:
             "queue": {"enable": "false"},
             "simple_crypto_plugin": {"kek": (FernetKey(KEY),)},
         },
-        programs=(Program("api", "barbican-api.service", "barbican-api", "/usr/bin/barbican-wsgi-api", port=PORT),),
-        files=(fingerprint(KEY),),
+        programs=(Program("api", UNIT, "barbican-api", "/usr/bin/barbican-wsgi-api", port=PORT),),
+        files=(fingerprint(KEY), File(POLICY, (READS_ALL if shares_keys(cluster) else "{}\n",), restarts=(UNIT,))),
         schemas=(openstack.schema(NAME, "barbican", key_manager.on, migrate, "barbican", revisions),),
         endpoints=(openstack.endpoint(NAME, "barbican", "Key manager", PORT, cluster),),
         accounts=(openstack.account(NAME, "barbican"),),
         needs_tables=True,  # it connects at its start
     )
     return openstack.blueprint(service, key_manager.on, cluster)
+
+
+def shares_keys(cluster: Cluster) -> bool:
+    """Whether Nova's account can read the keys of volumes."""
+    return bool(cluster.services.key_manager and cluster.services.compute and cluster.services.compute.move_encrypted)
+
+
+def pins_servers(cluster: Cluster) -> bool:
+    """Whether a server can have a volume whose key Nova's account can't read. It can't be moved for its user then."""
+    return bool(cluster.services.key_manager and cluster.services.block_storage) and not shares_keys(cluster)
 
 
 def client(cluster: Cluster) -> Settings:

@@ -20,12 +20,13 @@ from quorate.hosts.facts import Login, Request, SqlState
 from quorate.progress import Say
 from quorate.services.blocks import node_programs
 from quorate.services.identity import ADMIN, ADMIN_SECRET
+from quorate.services.key_manager import READER
 from quorate.services.parts import Account, Endpoint, Schema
 from quorate.steps.data import databases
 from quorate.steps.step import Phase, View
 
 PROJECT = "service"
-GRANTED = ("service", "admin")
+GRANTED = ("service", "admin", READER)
 """The roles that `apply` grants to accounts, and takes back. Others stay."""
 
 BOOTSTRAP_TIMEOUT = 300.0
