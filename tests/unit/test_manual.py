@@ -10,7 +10,7 @@ from quorate.cluster.loading import load
 ROOT = Path(__file__).parents[2]
 OPENSTACK = re.compile(r"import_module\(f?\"(nova|neutron|keystone|glance|cinder|heat|placement|oslo_\w+|uwsgi)\b")
 UPDATE = "run `python -m tests.lab.ledger`"
-ONLY_CALLERS = {"network_caches"}
+ONLY_CALLERS = {"network_caches", "attachments", "copies", "in_nova", "move_steps", "moves"}
 
 
 def test_each_supported_feature_names_tests_that_run():

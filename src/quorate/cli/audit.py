@@ -9,6 +9,7 @@ import typer
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cli.terminal import printable
 from quorate.errors import InputError
+from quorate.hosts import Hosts
 from quorate.reconcile.audit import Audit, look
 from quorate.site import DEFAULT_FILE, Site
 
@@ -41,13 +42,23 @@ def audit(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> Non
     raise typer.Exit(1 if found.differences or found.silent else 0)
 
 
+async def warn_of_changes(site: Site, hosts: Hosts, before: Audit) -> None:
+    """Prints the differences that planned work has left."""
+    for each in (await look(hosts, site.design)).since(before):
+        print("!", _line(each.text))
+
+
 def show(found: Audit) -> None:
     """Prints a line for each difference, and a summary."""
     for each in found.differences:
-        print("✗", printable(each.text).replace("\n", "\\n"))
+        print("✗", _line(each.text))
     if found.silent:
         print(f"✗ No answer from libvirt on {', '.join(found.silent)}. The servers there are unknown.")
     if found.busy:
         print(f"! Servers and volumes with work in progress were left out: {len(found.busy)}.")
     mark = "" if found.differences or found.silent else "✓ "
     print(f"{mark}Servers compared: {found.servers}. Differences: {len(found.differences)}.")
+
+
+def _line(text: str) -> str:
+    return printable(text).replace("\n", "\\n")

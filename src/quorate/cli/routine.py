@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from quorate.cli import effects
+from quorate.cli import audit, effects
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile
 from quorate.cluster.findings import suggestion
@@ -16,6 +16,8 @@ from quorate.hosts import Hosts
 from quorate.live.effects import by_service
 from quorate.operations import draining, routine
 from quorate.operations.routine import Work
+from quorate.progress import Say
+from quorate.reconcile.audit import look
 from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import only_one
 
@@ -47,7 +49,7 @@ def maintain(
         _run(site, lambda hosts: draining.end_maintenance(site, hosts, node), yes=True)
         print(f"{node} runs services again.")
     else:
-        _run(site, lambda hosts: draining.maintain(site, hosts, node), yes=yes)
+        _run(site, lambda hosts: _free(site, hosts, node), yes=yes)
         state = "in standby" if node in site.cluster.nodes else "disabled in Nova"
         print(f"{node} is {state}, also after a reboot. After the work: quorate maintain {node} --end")
 
@@ -71,6 +73,21 @@ def restart(service: Service, yes: Yes = False, file: ClusterFile = DEFAULT_FILE
     found = _service(site, service)
     _run(site, lambda hosts: routine.restart(hosts, site.design, found), yes=yes)
     print(f"{service} has restarted.")
+
+
+async def _free(site: Site, hosts: Hosts, node: str) -> Work:
+    """With servers, it compares the records with the compute nodes before and after the work."""
+    if node not in site.cluster.compute_nodes:
+        return await draining.maintain(site, hosts, node)
+    before = await look(hosts, site.design)
+    work = await draining.maintain(site, hosts, node, terms=draining.Terms(before.endangered))
+
+    async def do(say: Say) -> None:
+        await work.do(say)
+        await routine.wait_for_services(hosts, site.design, say)
+        await audit.warn_of_changes(site, hosts, before)
+
+    return Work(work.title, work.effects, do)
 
 
 def _service(site: Site, name: str) -> ServiceDesign:

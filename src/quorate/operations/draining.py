@@ -4,8 +4,8 @@ The host is disabled in Nova, so it gets no new servers, and `evacuate` doesn't 
 """
 
 import time
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from quorate import node
@@ -18,7 +18,7 @@ from quorate.node.tasks.maintenance import REASON
 from quorate.operations import gateways, routine, tasks
 from quorate.operations.routine import Work
 from quorate.progress import Say
-from quorate.services import compute, openstack
+from quorate.services import block_storage, compute, key_manager, openstack
 from quorate.services.compute.hypervisor import COMPUTE
 from quorate.site import Site
 from quorate.steps.data.compute_nodes import apis
@@ -29,10 +29,32 @@ STALL_TIMEOUT, UP_TIMEOUT, ROUND_TIMEOUT = 1800.0, 300.0, 600.0
 INTERVAL = 3.0
 
 
-async def maintain(site: Site, hosts: Hosts, name: str, reason: str = REASON) -> Work:
+@dataclass(frozen=True)
+class Terms:
+    """The exceptions among the servers of a host."""
+
+    held: Mapping[str, str] = field(default_factory=dict)
+    """Those that must neither move nor stop, each with the reason."""
+    may_stop: frozenset[str] = frozenset()
+    """These may stay if they can't move."""
+
+
+USUAL = Terms()
+
+
+class ServersStay(Refused):
+    """Servers can't leave a host."""
+
+    def __init__(self, host: str, reasons: Mapping[str, str], means: str, todo: str) -> None:
+        self.reasons = reasons
+        lines = "".join(f"\n  - the server {server} {why}" for server, why in reasons.items())
+        super().__init__(f"the cloud can't spare {host}:{lines}", means=means, todo=todo)
+
+
+async def maintain(site: Site, hosts: Hosts, name: str, reason: str = REASON, terms: Terms = USUAL) -> Work:
     """Frees a host of all its roles. Raises Refused if the cloud can't spare it."""
     standby = [await routine.maintain(hosts, site.design, name)] if name in site.cluster.nodes else []
-    works = [await Hypervisor(site, hosts, name, reason).drain()] if name in site.cluster.compute_nodes else []
+    works = [await Hypervisor(site, hosts, name, reason, terms).drain()] if name in site.cluster.compute_nodes else []
     if gateway := await gateways.find(site.cluster, hosts, name):
         effects = [Effect("routers", Kind.SWITCH_OVER, HANDOVER)] if await gateway.routers() else []
         if effects:
@@ -83,20 +105,25 @@ class Hypervisor:
     hosts: Hosts
     name: str
     reason: str
+    terms: Terms = USUAL
+
+    async def stuck(self) -> dict[str, str]:
+        """The servers that run here and can't move, each with the reason."""
+        return dict((await self._look())["stuck"])
 
     async def drain(self) -> Work:
-        """The live migration of its running servers."""
-        found = await self._ask("look", "`quorate status` shows the reason.")
-        stuck = sorted({*found["staying"]}.intersection(await self._running())) if found["staying"] else []
-        found["obstacles"] += [f"the server {each} runs, but is off or in ERROR according to Nova" for each in stuck]
+        """The live migration of its running servers. Raises Refused, or ServersStay."""
+        found = await self._look()
         if reasons := "".join(f"\n  - {each}" for each in found["obstacles"]):
-            todo = "Solve that, or stop these servers: `openstack server stop SERVER`."
+            todo = "`quorate status` shows what to do."
             raise Refused(f"the cloud can't spare {self.name}:{reasons}", means="Nothing was changed.", todo=todo)
+        todo = "Solve that, or stop these servers: `openstack server stop SERVER`."
+        self._require_permitted(found["stuck"], "Nothing was changed.", todo)
         why = f"live migration of {found['moving']}"
         effects = [Effect("servers", Kind.SWITCH_OVER, HANDOVER, why)] if found["moving"] else []
 
         async def do(say: Say) -> None:
-            await self._migrate(say)
+            await self._migrate(say, [*found["stuck"]])
             await self.require_empty()
             if found["staying"]:
                 say(f"servers that are off stay on {self.name}: {', '.join(found['staying'])}")
@@ -104,8 +131,8 @@ class Hypervisor:
         return Work(f"Move the servers off {self.name}", effects, do)
 
     async def require_empty(self) -> None:
-        """Raises HostError unless the node itself shows that no server runs there."""
-        if left := await self._running():
+        """Raises HostError unless the node itself shows that no server runs there, except those that may stop."""
+        if left := [each for each in await self._running() if each not in self.terms.may_stop]:
             raise HostError(
                 f"servers still run here: {', '.join(left)}",
                 where=self.name,
@@ -114,6 +141,19 @@ class Hypervisor:
                 "after `openstack server set --state active SERVER`. Then run this command again.",
             )
 
+    async def _look(self) -> Any:
+        found = await self._ask("look", "`quorate status` shows the reason.")
+        for each in await self._running() if found["staying"] or self.terms.held else ():
+            if each in self.terms.held:
+                found["stuck"][each] = self.terms.held[each]
+            elif each in found["staying"]:
+                found["stuck"][each] = "runs, but is off or in ERROR according to Nova"
+        return found
+
+    def _require_permitted(self, stuck: Mapping[str, str], means: str, todo: str) -> None:
+        if reasons := {server: why for server, why in stuck.items() if server not in self.terms.may_stop}:
+            raise ServersStay(self.name, reasons, means, todo)
+
     async def _running(self) -> list[str]:
         try:
             return await guests.running(await self.hosts.host(self.name))
@@ -121,24 +161,25 @@ class Hypervisor:
             means = "Servers may still run on this node."
             raise HostError(error.what, where=self.name, means=means, todo=error.todo) from None
 
-    async def _migrate(self, say: Say) -> None:
+    async def _migrate(self, say: Say, kept: Sequence[str]) -> None:
         tried: list[str] = []
-        patience = Patience(STALL_TIMEOUT)
+        patience, means = Patience(STALL_TIMEOUT), f"{self.name} stays disabled in Nova."
         todo = (
-            f"{self.name} stays disabled in Nova. `openstack server event list SERVER` leads to the cause. Then run "
-            "this command again, or undo it with `--end`."
+            "`openstack server event list SERVER` leads to the cause. Then run this command again, or undo it with "
+            "`--end`."
         )
         while True:
-            asked, answer = time.monotonic(), await self._ask("drain", todo, tried)
-            if not (left := answer["left"]):
-                return
+            asked, answer = time.monotonic(), await self._ask("drain", f"{means} {todo}", tried, kept)
+            left = answer["left"]
             if started := answer.get("started"):
                 tried.append(started)
                 say(f"migrating {started} ({len(left)} left)")
             patience.saw(str(left))
             if patience.is_over:
-                servers = ", ".join(f"{server} ({state})" for server, state in left.items())
-                raise HostError(f"no progress for {STALL_TIMEOUT:g} s: {servers}", where=self.name, todo=todo)
+                why = f"has made no progress for {STALL_TIMEOUT:g} s"
+                answer["stuck"] = {server: f"{why} ({state})" for server, state in left.items()}
+            if "stuck" in answer:
+                return self._require_permitted(answer["stuck"], means, todo)
             await pause(asked, INTERVAL)
 
     async def enable(self, say: Say) -> None:
@@ -155,15 +196,18 @@ class Hypervisor:
             todo = "Start the node, or read `journalctl -u nova-compute` there. Then run this command again."
             raise HostError("it doesn't report to Nova", where=self.name, means="It stays disabled.", todo=todo)
 
-    async def _ask(self, action: str, todo: str, tried: Sequence[str] = ()) -> Any:
+    async def _ask(self, action: str, todo: str, tried: Sequence[str] = (), kept: Sequence[str] = ()) -> Any:
         password = self.site.secret(openstack.account_secret(compute.NAME)).decode()
         request = apis(self.site.design) | {
             "password": password,
             "host": self.name,
             "action": action,
             "tried": tried,
+            "kept": kept,
             "reason": self.reason,
         }
+        if key_manager.pins_servers(self.site.cluster):
+            request[block_storage.NAME] = f"https://{self.site.design.services[block_storage.NAME].socket}"
         host = await tasks.any_of(self.hosts, self.site.design, compute.NAME)
         answer = await host.python(node.program("tasks/maintenance"), request, timeout=ROUND_TIMEOUT)
         if "error" in answer:

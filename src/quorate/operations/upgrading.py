@@ -1,20 +1,23 @@
 """The upgrade of a host's packages: free it, install them, restart it, and give it its roles back.
 
-Marks on the host say that it has begun, which boot must end, and that only its return is left. Each step is idempotent.
+Marks on the host say that it has begun, that it is free, which boot must end, and that only its return is left. Each
+step is idempotent.
 """
 
 import json
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from quorate import node
 from quorate.design.model import HostDesign
-from quorate.errors import HostError
-from quorate.hosts import CommandFailed, Host, Hosts
+from quorate.errors import HostError, Refused
+from quorate.hosts import CommandFailed, Host, Hosts, guests
 from quorate.hosts.pacemaker import DAEMONS
 from quorate.hosts.turns import in_turns
 from quorate.hosts.waiting import until
 from quorate.node.tasks import maintenance
 from quorate.operations import draining, routine, updates
+from quorate.operations.draining import USUAL, ServersStay, Terms
 from quorate.operations.updates import Updates
 from quorate.progress import Say
 from quorate.services.compute.hypervisor import COMPUTE
@@ -24,7 +27,7 @@ from quorate.steps import locks, marks
 from quorate.steps.host.packages import INSTALL_TIMEOUT, NONINTERACTIVE
 from quorate.steps.host.units import WITHOUT_SYSV
 
-BEGUN, REBOOT, RETURNING = "upgrade", "upgrade-reboot:", "upgrade-returning"
+BEGUN, FREE, REBOOT, RETURNING = "upgrade", "upgrade-free", "upgrade-reboot:", "upgrade-returning"
 REASON = f"{maintenance.REASON}: upgrade"
 REQUIRED = "/run/reboot-required"
 LOG = "/var/log/quorate-upgrade.log"
@@ -51,8 +54,8 @@ class Candidate:
         return bool(self.updates.versions) or self.has_begun or self.reboots
 
 
-async def survey(site: Site, hosts: Hosts) -> list[Candidate]:
-    """All hosts: an unfinished one first, then the controllers. Changes only apt's lists."""
+async def survey(site: Site, hosts: Hosts, only: Sequence[str] = ()) -> list[Candidate]:
+    """These hosts, or all: an unfinished one first, then the controllers. Changes only apt's lists."""
 
     async def one(name: str) -> Candidate:
         try:
@@ -60,7 +63,8 @@ async def survey(site: Site, hosts: Hosts) -> list[Candidate]:
         except HostError as error:
             return Candidate(name, Updates({}), (error.what,))
 
-    return sorted(await in_turns(hosts, site.cluster.all_hosts, one), key=lambda each: not each.has_begun)
+    names = [each for each in site.cluster.all_hosts if each in only or not only]
+    return sorted(await in_turns(hosts, names, one), key=lambda each: not each.has_begun)
 
 
 async def _examine(host: Host) -> Candidate:
@@ -77,45 +81,65 @@ async def _examine(host: Host) -> Candidate:
     return Candidate(host.name, found, tuple(blockers), has_begun, found.need_reboot or await _awaits_reboot(host))
 
 
-async def upgrade(site: Site, hosts: Hosts, name: str, say: Say) -> None:
-    """Raises Refused or HostError. The host then stays out of service."""
-    host = await hosts.host(name)
+async def upgrade(site: Site, hosts: Hosts, name: str, say: Say, terms: Terms = USUAL) -> dict[str, str]:
+    """Returns the servers that have prevented its updates or its reboot, each with the reason.
+
+    Raises Refused or HostError. Only then does the host stay out of service.
+    """
+    host, stuck, stopped = await hosts.host(name), {}, list[str]()
     if not await _exists(host, f"{marks.FOLDER}/{RETURNING}") or (await updates.available(host)).versions:
-        await _renew(site, hosts, name, say)
+        stuck = await _free(site, hosts, name, say, terms) or await _renew(site, hosts, name, say, terms, stopped)
         await marks.make(await hosts.host(name), RETURNING)
     await (await draining.end_maintenance(site, hosts, name, REASON)).do(say)
     await routine.wait_for_services(hosts, site.design, say)
-    await (await hosts.host(name)).run("find", marks.FOLDER, "-name", f"{BEGUN}*", "-delete")
+    host = await hosts.host(name)
+    for each in {*stopped}.difference(await guests.running(host) if stopped else ()):
+        say(f"the server {each} hasn't started again. To start it: `openstack server reboot --hard {each}`")
+    await host.run("find", marks.FOLDER, "-name", f"{BEGUN}*", "!", "-name", REBOOT + await _boot(host), "-delete")
+    return stuck
 
 
-async def _renew(site: Site, hosts: Hosts, name: str, say: Say) -> None:
-    work, host = await draining.maintain(site, hosts, name, REASON), await hosts.host(name)
-    await marks.remove(host, RETURNING)
-    await marks.make(host, BEGUN)
-    await work.do(say)
+async def _free(site: Site, hosts: Hosts, name: str, say: Say, terms: Terms) -> dict[str, str]:
+    """Returns the servers that prevent it."""
+    host = await hosts.host(name)
+    try:
+        work = await draining.maintain(site, hosts, name, REASON, terms)
+        await marks.remove(host, RETURNING)
+        await marks.make(host, BEGUN)
+        await work.do(say)
+    except ServersStay as error:
+        if await _exists(host, f"{marks.FOLDER}/{FREE}"):
+            means, todo = "Its upgrade is unfinished.", "Stop these servers, or add `--stop-servers`."
+            raise Refused(error.what, means=means, todo=todo) from None
+        return dict(error.reasons)
+    await marks.make(host, FREE)
+    return {}
+
+
+async def _renew(site: Site, hosts: Hosts, name: str, say: Say, terms: Terms, stopped: list[str]) -> dict[str, str]:
+    """Adds to the `stopped` servers. Returns those that prevent a reboot."""
+    host, late = await hosts.host(name), list[str]()
     await routine.wait_for_services(hosts, site.design, say)
     if name in site.cluster.nodes:
         await host.run("systemctl", "stop", *DAEMONS, timeout=RESTART_TIMEOUT)
     await _install(host, site.design.all_hosts[name], say)
-    if await _awaits_reboot(host):
-        if name in site.cluster.compute_nodes:
-            await _keep_empty(draining.Hypervisor(site, hosts, name, REASON), host)
+    reboots = await _awaits_reboot(host)
+    if name in site.cluster.compute_nodes:
+        # A user can start a stopped server on a disabled node, as long as nova-compute runs.
+        await host.run("systemctl", "stop", COMPUTE, timeout=RESTART_TIMEOUT)
+        running = await guests.running(host)
+        if running and not (late := [each for each in running if each not in terms.may_stop]):
+            say(f"stopping servers: {', '.join(running)}")
+            await guests.shut_down(host, running)  # Nova doesn't notice that, and resumes them at its start
+            stopped += running
+    if reboots and not late:
         say("rebooting")
         await _reboot(hosts, name)
     else:  # a package restarts its own daemon, but not the users of its library
         units = [each.name for each in site.design.all_hosts[name].units if each.enabled and each.name != SWITCH]
         services = [each for each in units if each.endswith(".service")]
         await host.run("systemctl", "restart", "--", *services, timeout=RESTART_TIMEOUT)
-
-
-async def _keep_empty(hypervisor: draining.Hypervisor, host: Host) -> None:
-    """A user can start a stopped server on a disabled node, as long as nova-compute runs. Raises HostError."""
-    await host.run("systemctl", "stop", COMPUTE, timeout=RESTART_TIMEOUT)
-    try:
-        await hypervisor.require_empty()
-    except HostError:
-        await host.run("systemctl", "start", COMPUTE, timeout=RESTART_TIMEOUT)
-        raise
+    return dict.fromkeys(late if reboots else (), "was started before the host's reboot")
 
 
 async def _install(host: Host, design: HostDesign, say: Say) -> None:

@@ -4,7 +4,7 @@ reality      the servers that the compute nodes really have
 records      what the databases say of servers, volumes and ports
 corrections  changes of the restored data before it is used, so that no running server is harmed
 volumes      such changes of volumes' attachments and sizes
-evacuations  such changes of evacuations that have ended since
+evacuations  such changes of evacuations and moves that have ended since
 credentials  Identity's credentials, encrypted again with the current key
 afterwards   OVN, Placement, service passwords and caches, after the exchange
 restored_accounts

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from quorate.design.model import Design
 from quorate.hosts import Hosts
+from quorate.node.interrupted import attachments, outcome
 from quorate.reconcile import differences, reality, records
 from quorate.reconcile.differences import DELETED_SERVER, Difference
 from quorate.reconcile.reality import Domain, Reality
@@ -19,6 +20,15 @@ RUNS_TWICE = "server-runs-twice"
 REPEAT_AFTER = 5.0
 OFF = ("stopped", "suspended", "shelved", "soft-delete", "error")
 """Nova's states of a server that shouldn't run."""
+HARMLESS = (
+    "leftover-copy",
+    "running-server",
+    "stopped-server",
+    "larger-volume",
+    "misplaced-port",
+    "unfinished-snapshot",
+)
+"""The kinds with which a server can still migrate and reboot."""
 
 
 @dataclass(frozen=True)
@@ -33,6 +43,20 @@ class Audit:
     busy: tuple[str, ...]
     """The servers and volumes that were left out."""
 
+    @property
+    def endangered(self) -> dict[str, str]:
+        """The servers that a migration or reboot could damage, each with the reason."""
+        found = (each for each in self.differences if each.server and each.kind not in HARMLESS)
+        return {each.server: f"differs from its records ({each.kind}); see `quorate audit`" for each in found}
+
+    def since(self, earlier: "Audit") -> list[Difference]:
+        """The differences that are new."""
+        known = {(each.kind, each.id) for each in earlier.differences}
+        return [each for each in self.differences if (each.kind, each.id) not in known]
+
+
+NOTHING = Audit(0, (), (), ())
+
 
 async def look(hosts: Hosts, design: Design) -> Audit:
     """Raises HostError without the database."""
@@ -40,6 +64,8 @@ async def look(hosts: Hosts, design: Design) -> Audit:
     async def once() -> Audit:
         return compare(await records.in_use(hosts, design), await reality.look(hosts, design.compute_hosts))
 
+    if not design.compute_hosts:
+        return NOTHING
     if not (first := await once()).differences:
         return first
     await asyncio.sleep(REPEAT_AFTER)
@@ -51,6 +77,7 @@ def compare(known: Records, real: Reality) -> Audit:
     """Pure."""
     real = real.preferring(known.places)
     busy = {identity for identity, each in known.servers.items() if each.task and each.is_recent}
+    busy -= {each.server for each in known.moves.values() if each.status == outcome.INTERRUPTED}
     busy |= {
         identity
         for identity, each in known.volumes.items()
@@ -59,11 +86,14 @@ def compare(known: Records, real: Reality) -> Audit:
     twice = [_twice(real.domains[each.id], each) for each in real.copies if each.executes]
     at_home = [each for each in real.domains.values() if each.id in known.servers]
     at_home = [each for each in at_home if known.servers[each.id].host == each.host]
+    unfinished = [*_unfinished(known)]
+    explained = {("deleted-attachment", each.id) for each in unfinished}
     found = (
         *_leftovers(known, real),
-        *differences.of_servers(known, real),
+        *(each for each in differences.of_servers(known, real) if (each.kind, each.id) not in explained),
         *(difference for each in at_home for difference in _of_domain(each, known)),
         *_without_owner(known, real),
+        *unfinished,
     )
 
     def counts(each: Difference) -> bool:
@@ -140,6 +170,26 @@ def _of_volume(volume: str, domain: Domain, known: Records) -> Iterator[Differen
             f"cut data off. Correct it: `openstack --os-volume-api-version 3.42 volume set --size {real} {volume}`"
         )
         yield Difference("larger-volume", volume, text, domain.id)
+
+
+def _unfinished(known: Records) -> Iterator[Difference]:
+    """Requests that nova-compute should have ended."""
+    for server, volume in sorted(known.attachments):
+        record, status = known.servers.get(server), volume in known.volumes and known.volumes[volume].status
+        has_begun = status == "available" and (server, volume) not in known.attachment_ids
+        if record and record.host and not record.task and (has_begun or status in attachments.UNFINISHED):
+            text = (
+                f"A request for volume {volume} of server {record.name} is unfinished. nova-compute ends it within "
+                f"eight minutes. To end it now, run on {record.host}: `systemctl restart nova-compute`"
+            )
+            yield Difference("busy-volume", volume, text, server)
+    for image, server in known.empty_snapshots.items():
+        if server in known.servers and not known.servers[server].task:
+            text = (
+                f"Image {image}, a snapshot of server {known.servers[server].name}, has no data. Unless a user "
+                f"uploads it, delete it: `openstack image delete {image}`"
+            )
+            yield Difference("unfinished-snapshot", image, text, server)
 
 
 def _without_owner(known: Records, real: Reality) -> Iterator[Difference]:

@@ -4,6 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from quorate.node.evacuation import stages
+from quorate.node.interrupted import outcome
 from quorate.reconcile.reality import Domain, Reality
 from quorate.reconcile.records import Records, Server
 
@@ -29,9 +31,15 @@ def of_servers(records: Records, reality: Reality, now: Records | None = None) -
         volumes[owner].append(volume)
     for port, owner in records.ports.items():
         ports[owner].append(port)
+    awaited = {
+        each.server: host
+        for each in records.moves.values()
+        for host in (each.source, each.target)
+        if each.kind != "evacuation" and each.status != outcome.DONE and host in reality.silent
+    }
     for domain in reality.domains.values():
         if domain.id in records.servers:
-            found = _of_known_server(domain, records, volumes[domain.id], ports[domain.id])
+            found = _of_known_server(domain, records, volumes[domain.id], ports[domain.id], awaited.get(domain.id))
             yield from (replace(each, server=domain.id) for each in found)
         else:
             yield _unknown(domain)
@@ -72,14 +80,18 @@ def _unknown(domain: Domain) -> Difference:
 
 
 def _of_known_server(
-    domain: Domain, records: Records, volumes: Sequence[str], ports: Sequence[str]
+    domain: Domain, records: Records, volumes: Sequence[str], ports: Sequence[str], awaited: str | None
 ) -> Iterator[Difference]:
     server, name = records.servers[domain.id], f"server {domain.name}"
     if server.task and server.is_moving:  # either host may have its only disk
-        text = (
-            f"The move of {name} ({domain.id}) is unfinished, in the task {server.task}. Remove none of its copies. "
-            f"Find the step that has failed: `openstack server migration list --server {domain.id}`"
-        )
+        text = f"The move of {name} ({domain.id}) is unfinished, in the task {server.task}. Remove none of its copies. "
+        if awaited:
+            text += (
+                f"It ends when {awaited} is back. If that node is lost, make sure that it has no power, and run: "
+                f"`{stages.SET.format(stages.FENCED, awaited)}`"
+            )
+        else:
+            text += f"Find the step that has failed: `openstack server migration list --server {domain.id}`"
         yield Difference("busy-server", domain.id, text)
     elif server.host != domain.host:
         text = (

@@ -18,7 +18,21 @@ ATTACHMENTS, VOLUMES = ("nova", "block_device_mapping"), ("cinder", "volumes")
 CINDER_ATTACHMENTS = ("cinder", "volume_attachment")
 MOVES, NODES = ("nova", "migrations"), ("nova", "compute_nodes")
 PROVIDERS, BINDINGS = ("placement", "resource_providers"), ("neutron", "ml2_port_bindings")
-TABLES = (SERVERS, ATTACHMENTS, MOVES, NODES, VOLUMES, CINDER_ATTACHMENTS, PORTS, BINDINGS, ALLOCATIONS, PROVIDERS)
+IMAGES, PROPERTIES = ("glance", "images"), ("glance", "image_properties")
+TABLES = (
+    SERVERS,
+    ATTACHMENTS,
+    MOVES,
+    NODES,
+    VOLUMES,
+    CINDER_ATTACHMENTS,
+    PORTS,
+    BINDINGS,
+    ALLOCATIONS,
+    PROVIDERS,
+    IMAGES,
+    PROPERTIES,
+)
 RECENT = "COALESCE(updated_at, created_at) > UTC_TIMESTAMP() - INTERVAL 10 MINUTE"
 ENDED = "'confirmed', 'reverted', 'error', 'failed', 'completed', 'cancelled'"
 """The states of a move that has ended. An evacuation is "done" until its source has removed its copy."""
@@ -70,6 +84,8 @@ class Move(NamedTuple):
     server: str
     kind: str
     source: str | None
+    target: str | None = None
+    status: str = ""
 
 
 class Volume(NamedTuple):
@@ -117,6 +133,8 @@ class Records:
     """A server or move, and a compute node on which it has resources. None without Placement."""
     deleted_servers: frozenset[str] = frozenset()
     completed_evacuations: frozenset[str] = frozenset()
+    empty_snapshots: Mapping[str, str] = field(default_factory=dict)
+    """The server of each image that has waited for its data for some minutes."""
 
     @property
     def places(self) -> dict[str, str | None]:
@@ -139,12 +157,16 @@ async def read(sources: Mapping[Table, Sql], *, with_history: bool = True) -> Re
     )
     volumes = await rows(VOLUMES, f"id, display_name, status, size, {RECENT}", "NOT deleted")
     moves = await rows(
-        MOVES, "uuid, instance_uuid, migration_type, source_compute", f"deleted = 0 AND status NOT IN ({ENDED})"
+        MOVES,
+        "uuid, instance_uuid, migration_type, source_compute, dest_compute, status",
+        f"deleted = 0 AND status NOT IN ({ENDED})",
     )
     nodes = dict(await rows(NODES, "uuid, host", "deleted = 0"))  # a provider's name may have the host's domain
     providers = {number: nodes[uuid] for number, uuid in await rows(PROVIDERS, "id, uuid") if uuid in nodes}
     allocations = await rows(ALLOCATIONS, "consumer_id, resource_provider_id")
     in_cinder = await rows(CINDER_ATTACHMENTS, ", ".join(("id", *Attachment._fields)), "NOT deleted")
+    empty = {each for (each,) in await rows(IMAGES, "id", f"status IN ('queued', 'saving') AND NOT {RECENT}")}
+    origins = await rows(PROPERTIES, "image_id, value", "name = 'instance_uuid' AND NOT deleted") if empty else ()
     return Records(
         {identity: Server(*rest) for identity, *rest in servers},
         frozenset((server, volume) for server, volume, _ in attachments),
@@ -160,6 +182,7 @@ async def read(sources: Mapping[Table, Sql], *, with_history: bool = True) -> Re
         else None,
         await past(SERVERS, "uuid", "deleted <> 0"),
         await past(MOVES, "uuid", "migration_type = 'evacuation' AND status = 'completed'"),
+        {image: server for image, server in origins if image in empty},
     )
 
 

@@ -1,4 +1,4 @@
-"""The recovery of a compute node, with a model of Nova and of the nodes. tests/lab has the real ones."""
+"""The recovery of a compute node, with a model of Nova and of the nodes. tests/nova has the real Nova."""
 
 import asyncio
 import subprocess
@@ -104,8 +104,11 @@ class Cloud:
     def services(self):
         return {name: dict(each) for name, each in self.nodes.items()}
 
-    def with_shared_disks(self):
+    def with_trait(self, _trait):
         return self.shared
+
+    def is_migrating_to(self, _host):
+        return False
 
     def groups(self):
         return self.server_groups

@@ -73,3 +73,11 @@ def test_of_two_stopped_domains_the_recorded_one_counts():
     for host in ("cmp1", "cmp2"):
         assert real(stopped=["cmp1", "cmp2"]).preferring({"s1": host}).preferring({}).domains["s1"].host == host
         assert real(["cmp1"], ["cmp2"]).preferring({"s1": host}).domains["s1"].host == "cmp1"
+
+
+@pytest.mark.parametrize(("task", "after"), [("'resize_reverting'", "failed"), ("NULL", "reverted")])
+def test_no_node_continues_a_move_from_a_backup(sql, task, after):
+    rows = f"""INSERT nova.instances SET uuid = 's1', task_state = {task};
+        INSERT nova.migrations SET uuid = 'm1', instance_uuid = 's1', migration_type = 'resize', status = 'reverted';"""
+    query = "SELECT status FROM nova.migrations"
+    assert corrected(sql, rows, lambda then: evacuations.find(then, Records(), real(), [MOVES]), query) == [after]

@@ -29,6 +29,7 @@ from quorate.live.state import State
 from quorate.progress import Progress, Say
 from quorate.proof import servers
 from quorate.proof.dependencies.damage import machine_graph
+from quorate.reconcile import audit
 
 READY_LIMIT = 10.0
 """Seconds for a cluster that should be ready already: a link may have been down for a moment."""
@@ -53,6 +54,8 @@ class PreparedDrill:
     """By service."""
     addresses: Mapping[str, Address] = dataclasses.field(default_factory=dict)
     """By address that moves: its probe."""
+    compared: audit.Audit = audit.NOTHING
+    """The differences between the records and the compute nodes before the fault."""
 
     @property
     def lost_nodes(self) -> tuple[str, ...]:
@@ -99,6 +102,7 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
         with progress.phase(f"Checking that {drill.fault.finding} isn't reported already"):
             await detection.require_unreported(drill)
     plan = await _predict_recovery(drill, target, forecast, state, progress)
+    compared = await audit.look(drill.hosts, drill.design)
     now = datetime.now(UTC)
     folder = new_folder(drill.reports, drill.fault.name, now)
     places = {name: _place(drill, name, folder, now) for name in names}
@@ -112,6 +116,7 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
         folder=folder,
         probes={name: PROBES[name](place) for name, place in places.items()},
         addresses=addresses.probes(drill, places),
+        compared=compared,
     )
     _save(prepared)
     return prepared

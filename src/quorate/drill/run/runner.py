@@ -8,6 +8,7 @@ import asyncio
 import contextlib
 import time
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -26,11 +27,12 @@ from quorate.drill.run.breaking import Measurement, break_under_load
 from quorate.drill.run.judging import judge
 from quorate.drill.run.preparation import PreparedDrill, parse_target, prepare
 from quorate.drill.spec import Drill, DrillStopped, Interrupted
-from quorate.errors import QuorateError
+from quorate.errors import HostError, QuorateError
 from quorate.hosts.waiting import until
 from quorate.live.settling import settle
 from quorate.operations import switching
 from quorate.progress import Progress
+from quorate.reconcile.audit import look
 
 SETTLE_LIMIT = 10.0
 """Seconds for a cluster that was ready a moment ago: a connection may have dropped since, and comes back by itself."""
@@ -82,6 +84,7 @@ async def _measure_and_judge(prepared: PreparedDrill, progress: Progress) -> Ver
     checked = await durability.check(drill, prepared.probes, measured.records, progress)
     read, audited = await _audit(prepared, measured, checked.failures, progress)
     verdict = judge(prepared, measured, after, checked, read, audited)
+    verdict = replace(verdict, problems=(*verdict.problems, *await _new_differences(prepared, progress)))
     report.write(verdict, measured.records, read, prepared.folder)
     if verdict.kept:
         with progress.phase("Deleting test data"):
@@ -104,6 +107,24 @@ async def _audit(
         injection, prepared.state, read, time.time(), drill.bmcs, left, failures, arp_logs, drill.design
     )
     return read, found
+
+
+async def _new_differences(prepared: PreparedDrill, progress: Progress) -> list[str]:
+    """Those of servers. The allocation of a lost build isn't one: the conductor removes it later."""
+    drill, before = prepared.drill, prepared.compared
+    if not drill.design.compute_hosts:
+        return []
+    with progress.phase("Comparing the records with the compute nodes"):
+        try:
+            after = await look(drill.hosts, drill.design)
+        except HostError as error:
+            return [f"the records can't be compared with the compute nodes: {error}"]
+    silent = [f"libvirt on {each} doesn't answer" for each in after.silent if each not in before.silent]
+    new = (each for each in after.since(before) if each.server)
+    return [
+        *silent,
+        *(f"server {each.server} differs from its records ({each.kind}); see `quorate audit`" for each in new),
+    ]
 
 
 async def _change_node(drill: Drill, last: Verdict, progress: Progress) -> None:

@@ -10,6 +10,7 @@ from http import HTTPStatus
 from typing import Any
 
 from quorate.node.evacuation import stages
+from quorate.node.interrupted import outcome
 from quorate.node.shared.cloud import Cloud, Rejected
 
 PATHS = {"compute": "/v2.1", "block-storage": "/v3", "placement": ""}
@@ -47,16 +48,22 @@ class Nova:
         return {each["host"]: each for each in self._list("os-services", binary="nova-compute")["services"]}
 
     def servers(self, version: str = "", **filters: str) -> list[Record]:
-        """Those of all projects. `encrypted` marks those with such a volume, and `action` is the cause of a rebuild."""
+        """As `listed`. `encrypted` marks those with such a volume, and `action` is the cause of a rebuild."""
+        found: list[Record] = []
+        for each in map(dict, self.listed(version, **filters)):
+            volumes = each.get(VOLUMES, ()) if "block-storage" in self._cloud.urls else ()
+            if (each[TASK] or "").startswith("rebuild"):
+                actions = self._list(f"servers/{each['id']}/os-instance-actions")["instanceActions"]
+                each["action"] = "rebuild" if actions and actions[0]["action"] == "rebuild" else "evacuate"
+            found.append(each | {"encrypted": any(self._is_encrypted(volume["id"]) for volume in volumes)})
+        return found
+
+    def listed(self, version: str = "", **filters: str) -> list[Record]:
+        """The servers of all projects."""
         found: list[Record] = []
         while True:
             page = self._list("servers/detail", version, all_tenants="1", **filters)
-            for each in page["servers"]:
-                volumes = each.get(VOLUMES, ()) if "block-storage" in self._cloud.urls else ()
-                if (each[TASK] or "").startswith("rebuild"):
-                    actions = self._list(f"servers/{each['id']}/os-instance-actions")["instanceActions"]
-                    each["action"] = "rebuild" if actions and actions[0]["action"] == "rebuild" else "evacuate"
-                found.append(each | {"encrypted": any(self._is_encrypted(volume["id"]) for volume in volumes)})
+            found += page["servers"]
             if not page.get("servers_links"):
                 return found
             filters["marker"] = found[-1]["id"]
@@ -69,14 +76,22 @@ class Nova:
             found.setdefault(each["instance_uuid"], []).append(each)
         return found
 
+    def is_migrating_to(self, host: str) -> bool:
+        """Whether a server may have been handed over to this host, while Nova still has it on another one."""
+        return any(
+            each["dest_compute"] == host
+            for status in ("running", outcome.INTERRUPTED)
+            for each in self._list("os-migrations", host=host, status=status)["migrations"]
+        )
+
     def hypervisors(self) -> dict[str, str]:
         """The hosts, by their UUIDs in Placement."""
         return {each["id"]: each["service"]["host"] for each in self._list("os-hypervisors/detail")["hypervisors"]}
 
-    def with_shared_disks(self) -> set[str]:
-        """The hosts that have reported that none of their servers has a local disk."""
+    def with_trait(self, trait: str) -> set[str]:
+        """The hosts that have reported it."""
         try:
-            providers = self.placement(f"resource_providers?required={stages.SHARED_DISKS}")["resource_providers"]
+            providers = self.placement(f"resource_providers?required={trait}")["resource_providers"]
         except Rejected as error:
             if error.status != HTTPStatus.BAD_REQUEST:  # no node has created the trait
                 raise

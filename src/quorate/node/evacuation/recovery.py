@@ -31,7 +31,6 @@ AT_ONCE = 4
 """Evacuations from one node."""
 PAUSE = 20
 """Seconds before a failed request is repeated."""
-SET_STAGE = "openstack compute service set --disable --disable-reason '{}' {} nova-compute"
 
 
 class Recovery:
@@ -89,7 +88,7 @@ class Recovery:
         return "has returned. It is enabled when nova-compute runs."
 
     def _why_not_fence(self, name: str, watched: Mapping[str, Record]) -> str:
-        missed, force = self._pings.missed, f"To fence it: {SET_STAGE.format(stages.FENCING, name)}"
+        missed, force = self._pings.missed, f"To fence it: {stages.SET.format(stages.FENCING, name)}"
         if name not in self._pings.seen:
             return f"it hasn't answered since the start of the monitor. {force}"
         silent = [each for each in watched if missed[each] > 1 and abs(missed[each] - missed[name]) < TOGETHER]
@@ -99,9 +98,9 @@ class Recovery:
         if time.monotonic() < self._calm_until:
             return "other nodes have just returned."
         is_target = any(name in each.targets for source in _fenced(watched) for each in self._servers(source))
-        if not is_target and all(each.obstacle for each in self._servers(name)):
-            return "it has no server that could move."
-        return ""
+        if is_target or any(each.needs_fencing for each in self._servers(name)) or self._nova.is_migrating_to(name):
+            return ""
+        return "it has no server that could move."
 
     def _fence(self, name: str, service: Record) -> str:
         if self._has_switched(name, service, "off"):
@@ -109,7 +108,7 @@ class Recovery:
         if error := self._error(name, "off"):
             return (
                 f"can't be fenced, so its servers stay: {error}. Make sure that it has no power, then run: "
-                + SET_STAGE.format(stages.FENCED, name)
+                + stages.SET.format(stages.FENCED, name)
             )
         return "is being fenced."
 
@@ -198,7 +197,7 @@ class Recovery:
         # For each list of servers, Nova also asks Neutron. That would delay the evacuations.
         if evacuations != before or time.monotonic() > until or not any(each.under_way for each in found):
             own = (each for each in self._nova.servers(host=name) if each.get(HOST) == name)
-            is_shared = name in self._nova.with_shared_disks()
+            is_shared = name in self._nova.with_trait(stages.SHARED_DISKS)
             found = [Server(each, is_shared, evacuations.get(each["id"], ())) for each in own]
             self._listed[name] = time.monotonic() + PAUSE, evacuations, found
         return found

@@ -46,15 +46,16 @@ class Room:
 
 
 def read(nova: Nova, targets: Mapping[str, Record], servers: Sequence[Record], groups: Sequence[Record]) -> Room:
-    """Asks Placement once for each provider. `targets` are the services of the nodes that take servers."""
+    """Asks Placement once for each provider of these servers. `targets` are the services of the usable nodes."""
     hosts, places = nova.hypervisors(), {each["id"]: each[HOST] for each in servers}
     free: dict[str, Counter[str]] = {name: Counter() for name in targets}
     for provider in nova.placement(f"allocation_candidates?resources={MEMORY}:1")["provider_summaries"].values():
         if (name := hosts.get(provider["root_provider_uuid"], "")) in free:
             free[name].update({kind: each["capacity"] - each["used"] for kind, each in provider["resources"].items()})
     needs: dict[str, Counter[str]] = {}
+    used = {*places.values()}
     for provider in nova.placement("resource_providers")["resource_providers"]:
-        if name := hosts.get(provider["root_provider_uuid"], ""):
+        if (name := hosts.get(provider["root_provider_uuid"], "")) in used:
             allocations = nova.placement(f"resource_providers/{provider['uuid']}/allocations")["allocations"]
             for server, own in allocations.items():
                 if places.get(server) == name:  # an evacuated server keeps its room on the old node until that returns

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from quorate.node.evacuation import properties
 from quorate.node.evacuation.nova import STATE, TASK, Record, age
 from quorate.node.evacuation.stages import CLAIM_LIMIT, CLAIMED, FAILED, NO_ROOM, REQUESTED, SUCCEEDED
+from quorate.node.interrupted import outcome
 
 LOCAL_TASKS = ("reboot", "image_")
 """During other tasks, a server may already run on a second node, or isn't meant to run."""
@@ -74,6 +75,13 @@ class Server:
         if record[STATE] != "active" and not self.has_failed:
             return f"state {record[STATE]}"
         return f"task {record[TASK]}" if record[TASK] and not record[TASK].startswith(LOCAL_TASKS) else ""
+
+    @property
+    def needs_fencing(self) -> bool:
+        """Whether it could run again without its node. The other node of a move ends that (`interrupted.moves`)."""
+        task = self.record[TASK]
+        is_reverting = task == outcome.REVERTING and self.obstacle == "state resized"
+        return not self.obstacle or is_reverting or (task in outcome.TASKS and self.obstacle == f"task {task}")
 
     def is_due(self, fenced: Collection[str], since_more_room: float) -> bool:
         """Whether to evacuate it now, with these nodes off. The pause doubles after each failure.

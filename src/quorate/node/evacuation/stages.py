@@ -14,6 +14,8 @@ STOPPED = (FENCED, SWITCHED_ON)
 BARRED = (FENCING, *STOPPED)
 """nova-compute must not start."""
 ALL = (*BARRED, RETURNING)
+SET = "openstack compute service set --disable --disable-reason '{}' {} nova-compute"
+"""An operator's command, with the stage and the node."""
 
 REQUESTED, CLAIMED, FAILED, NO_ROOM, SUCCEEDED = "accepted", "pre-migrating", "failed", "error", ("done", "completed")
 """The states of Nova's record of an evacuation."""
@@ -26,3 +28,5 @@ ACCOUNT = ("nova", "service")
 """The user and the project that request automatic evacuations."""
 SHARED_DISKS = "CUSTOM_QUORATE_SHARED_DISKS"
 """The trait of a node whose servers have no local disk (`patches.shared_disks`)."""
+APPARMOR = "CUSTOM_QUORATE_APPARMOR"
+"""The trait of a node whose libvirt confines its servers (`patches.apparmor`)."""

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from quorate.node.evacuation import room, servers
+from quorate.node.evacuation import room, servers, stages
 from quorate.node.evacuation.nova import FOR_SURVEYS, HOST, STATE, Nova, Record, is_left_alone
 from quorate.node.shared.pings import Pings
 
@@ -22,7 +22,7 @@ def survey(settings: Record, nova: Nova, pings: Pings, test: Callable[[str], str
         name: each for name, each in services.items() if (each["status"], each.get("state")) == ("enabled", "up")
     }
     resources = room.read(nova, targets, every, groups)  # before the BMCs, so a retry logs in to none
-    shared = nova.with_shared_disks()
+    shared = nova.with_trait(stages.SHARED_DISKS)
     running = [each for each in every if each[STATE] == "active"]
     answering = [name for name in pings.missed if pings.answers(name)]
     with ThreadPoolExecutor(AT_ONCE) as pool:

@@ -5,6 +5,7 @@ import_hook         changes a library when a service imports it
 entry_points        lets stevedore list the installed plugins in one pass
 warm_start          lets an API parse its policy and compile its routes once
 broker_failover     lets OpenStack's services leave a broker whose host is off
+tls_errors          keeps the failure of one TLS connection away from the others
 database_plugin     lets OpenStack's services wait for the database
 transactions        its part that continues a transaction after a failover
 shared_memory       lets the processes of an API share the memory of the loaded program
@@ -25,7 +26,9 @@ fenced_nodes        keeps the servers of a fenced compute node from running twic
 evacuation_records  lets only one target claim an evacuation, and revokes stalled ones
 evacuation_target   removes a server whose evacuation was interrupted
 shared_disks        keeps an automatic evacuation from replacing a server's disk
-stale_calls         refuses queued calls for a server that has left
+stale_calls         refuses queued calls for a server that has left, or for work that has ended
+apparmor            keeps live migrations away from nodes that lack the source's AppArmor
+server_folders      keeps a server's folder at a hard reboot
 paused_servers      starts an active server after a boot, even if its QEMU was paused
 crashed_servers     restarts a server whose QEMU has crashed
 network_api         Neutron's API, loaded once for all its processes

@@ -14,7 +14,9 @@ import time
 from importlib import import_module
 from typing import Any
 
+from quorate.node.interrupted import rounds
 from quorate.node.patches import (
+    apparmor,
     compute_identity,
     compute_record,
     crashed_servers,
@@ -22,6 +24,7 @@ from quorate.node.patches import (
     fenced_nodes,
     neutron_retries,
     paused_servers,
+    server_folders,
     shared_disks,
     snapshot_locations,
     stale_calls,
@@ -66,7 +69,8 @@ report.SchedulerReportClient = placement
 host.get_connection = connection
 for patch in (neutron_retries, compute_identity, compute_record, snapshot_locations, shared_disks, stale_calls):
     patch.install()
-paused_servers.install()
+for patch in (apparmor, server_folders, paused_servers, rounds):
+    patch.install()
 fenced_nodes.bar_start()
 if os.environ.get("QUORATE_EVACUATE"):
     evacuation_target.install()

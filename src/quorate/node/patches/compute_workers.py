@@ -14,7 +14,7 @@ import sys
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches import evacuation_records, hang_timer, neutron_retries
+from quorate.node.patches import apparmor, evacuation_records, hang_timer, neutron_retries
 
 commands = {name: import_module(f"nova.cmd.{name}") for name in ("conductor", "scheduler")}
 """The first one also prepares Python's standard library for eventlet, which must happen before others are loaded."""
@@ -50,6 +50,7 @@ from quorate.node.patches import lost_builds  # noqa: E402  it loads Nova
 
 lost_builds.install()
 evacuation_records.guard_claims()
+apparmor.guard_migrations()
 neutron_retries.install()
 gc.freeze()  # otherwise the first garbage collection in a process would copy the program (`shared_memory`)
 # By default it looks after its processes a hundred times a second.

@@ -11,6 +11,8 @@ from importlib import import_module
 from typing import Any
 
 from quorate.node.evacuation.stages import CLAIMED, FAILED
+from quorate.node.interrupted import attachments, copies
+from quorate.node.interrupted.in_nova import log
 from quorate.node.patches.evacuation_records import evacuations
 
 INTERVAL = 3
@@ -36,9 +38,10 @@ def install() -> None:
             try:
                 record.status, record.dest_compute = CLAIMED, self.host
                 record.save()
+                attachments.before_evacuation(self, context.elevated(), options["instance"])
                 rebuild(self, context, **options)
             except errors.InvalidMigrationState as error:
-                _log().warning("Ignoring an evacuation that was revoked or claimed: %s", error)
+                log().warning("Ignoring an evacuation that was revoked or claimed: %s", error)
             finally:
                 _insist(lambda: _conclude(self, context.elevated(), uuid=record.uuid))
 
@@ -84,9 +87,8 @@ def _conclude(manager: Any, context: Any, **filters: str) -> None:
 def _remove(manager: Any, context: Any, instance: Any) -> None:
     """Stops and undefines this node's copy of a server. Its disks stay, unless it is deleted."""
     if manager.driver.instance_exists(instance):
-        _log().warning("Removing the copy from an interrupted evacuation", instance=instance)
-        devices = manager._get_instance_block_device_info(context, instance)
-        manager.driver.destroy(context, instance, instance.get_network_info(), devices, destroy_disks=instance.deleted)
+        log().warning("Removing the copy from an interrupted evacuation", instance=instance)
+        copies.remove(manager, context, instance)
 
 
 def _start_helpers() -> None:
@@ -100,9 +102,5 @@ def _insist(work: Callable[[], None]) -> None:
         try:
             return work()
         except Exception as error:  # of a broker, the database or libvirt
-            _log().warning("An evacuation can't be concluded yet: %r", error)
+            log().warning("An evacuation can't be concluded yet: %r", error)
             time.sleep(INTERVAL)
-
-
-def _log() -> Any:
-    return import_module("oslo_log.log").getLogger("nova-compute")

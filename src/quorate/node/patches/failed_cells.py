@@ -14,14 +14,7 @@ def install() -> None:
     """Call this before the first request."""
     cells: Any = import_module("nova.context")
     lists: Any = import_module("nova.compute.multi_cell_list")
-    errors = import_module("nova.exception")
     gather, query = cells.scatter_gather_cells, lists.query_wrapper
-
-    def require(result: Any) -> None:
-        """An error such as "not found" is an answer, too."""
-        is_answer = isinstance(result, errors.NovaException) and result.code < 500
-        if cells.is_cell_failure_sentinel(result) and not is_answer:
-            raise errors.NovaException(f"The query of a cell has failed: {type(result).__name__}")
 
     def scatter_gather_cells(*arguments: Any, **options: Any) -> Any:
         results = gather(*arguments, **options)
@@ -35,3 +28,11 @@ def install() -> None:
             yield each
 
     cells.scatter_gather_cells, lists.query_wrapper = scatter_gather_cells, query_wrapper
+
+
+def require(result: Any) -> None:
+    """Raises an error for a failed query. One such as "not found" is an answer."""
+    errors = import_module("nova.exception")
+    is_answer = isinstance(result, errors.NovaException) and result.code < 500
+    if import_module("nova.context").is_cell_failure_sentinel(result) and not is_answer:
+        raise errors.NovaException(f"The query of a cell has failed: {type(result).__name__}")

@@ -5,6 +5,7 @@ from importlib import import_module
 from typing import Any
 
 from quorate.node.evacuation import stages
+from quorate.node.interrupted import tasks
 from quorate.node.patches import evacuation_records
 
 INTERVAL = 3
@@ -46,10 +47,13 @@ def guard_evacuation() -> None:
         evacuation_records.release_targets(context, instance, self.placementclient)
         instance.save = lambda **_: save(expected_task_state=[task])  # of two concurrent requests, one fails here
         try:
-            return evacuate(self, context, instance, *arguments, **options)
+            result = evacuate(self, context, instance, *arguments, **options)
         except errors.UnexpectedTaskStateError:
             raise conflict from None
         finally:
             del instance.save
+        if task in tasks.SNAPSHOTS:
+            tasks.drop_snapshot(self.image_api, context, instance)
+        return result
 
     api.evacuate = guarded

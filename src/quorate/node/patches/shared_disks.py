@@ -30,14 +30,22 @@ def install() -> None:
 
     def rebuild_with_disks(self: Any, context: Any, instance: Any, *arguments: Any, **options: Any) -> None:
         is_automatic = instance.host != self.host and (context.user_name, context.project_name) == ACCOUNT
-        for name in _own_disks(context, instance) if is_automatic else ():
-            if not _has_shared_store(self.driver) or not self.driver.image_backend.by_name(instance, name).exists():
-                raise import_module("nova.exception").InvalidSharedStorage(
-                    f"The store of {self.host} lacks this server's {name}. Its data stays on {instance.host}."
-                )
+        if is_automatic and (names := unshared(self.driver, context, instance)):
+            raise import_module("nova.exception").InvalidSharedStorage(
+                f"The store of {self.host} lacks this server's {names[0]}. Its data stays on {instance.host}."
+            )
         rebuild(self, context, instance, *arguments, **options)
 
     driver.update_provider_tree, manager._do_rebuild_instance = update_provider_tree, rebuild_with_disks
+
+
+def unshared(driver: Any, context: Any, instance: Any) -> list[str]:
+    """The disks of a server that this node doesn't find in a shared store."""
+    return [
+        name
+        for name in _own_disks(context, instance)
+        if not _has_shared_store(driver) or not driver.image_backend.by_name(instance, name).exists()
+    ]
 
 
 def _has_shared_store(driver: Any) -> bool:

@@ -2,15 +2,22 @@
 
 Calls wait in a durable queue while their node is off, and carry the server's record of that time. Nova doesn't compare
 it with the database. So a returning node would start a second copy of an evacuated server, or delete its shared disk.
+It would also repeat a start or a step of a move that has ended in another way (`quorate.node.interrupted`).
 """
 
+import contextlib
 import functools
 import inspect
-from collections.abc import Callable
+from collections import Counter
+from collections.abc import Callable, Iterator
 from importlib import import_module
 from typing import Any
 
+from quorate.node.interrupted import outcome
+
 DELETE = "terminate_instance"
+ONCE = ("start_instance", "stop_instance")
+"""nova-compute repeats these by itself at its start."""
 
 
 def why_stale(call: str, host: str, sent: Any, now: Any) -> str:
@@ -24,6 +31,39 @@ def why_stale(call: str, host: str, sent: Any, now: Any) -> str:
     if now.deleted:
         return "was deleted"
     return "is being rebuilt or evacuated" if _is_rebuilding(now) and not _is_rebuilding(sent) else ""
+
+
+def is_busy(manager: Any, server: str, own: int = 0) -> bool:
+    """Whether this node works on a server, apart from so many blocks `busy` of the caller."""
+    _, waiting = manager._waiting_live_migrations.get(server, (None, None))
+    return _calls(manager)[server] > own or bool(waiting and not waiting.done())
+
+
+@contextlib.contextmanager
+def busy(manager: Any, server: str) -> Iterator[None]:
+    """Counts as work on a server."""
+    calls = _calls(manager)
+    calls[server] += 1
+    try:
+        yield
+    finally:
+        calls -= Counter([server])
+
+
+def _calls(manager: Any) -> Counter[str]:
+    calls: Counter[str] = vars(manager).setdefault("quorate_calls", Counter())
+    return calls
+
+
+def _why_ended(call: str, sent: Any, now: Any, move: Any) -> str:
+    """Why the work of a call is over."""
+    if move is not None and move.migration_type != "evacuation":
+        status = move.get_by_id(now._context, move.id).status
+        if status != move.status and status in (outcome.INTERRUPTED, outcome.DONE, *outcome.CLOSED):
+            return f"has this move as {status}"
+    elif call not in ONCE:
+        return ""
+    return "" if sent.task_state in (None, "deleting", now.task_state) else f"has left the task {sent.task_state}"
 
 
 def _is_rebuilding(server: Any) -> bool:
@@ -41,13 +81,16 @@ class _Checked:
         return functools.partial(self._call, name, found) if inspect.ismethod(found) else found
 
     def _call(self, name: str, method: Callable[..., Any], context: Any, /, **options: Any) -> Any:
-        if (sent := options.get("instance")) is not None:
+        if (sent := options.get("instance")) is None:
+            return method(context, **options)
+        with busy(getattr(self._endpoint, "manager", self._endpoint), sent.uuid):
             now = sent.get_by_uuid(context.elevated(read_deleted="yes"), sent.uuid, expected_attrs=[])
-            if reason := why_stale(name, self._host, sent, now):
+            reason = why_stale(name, self._host, sent, now)
+            if reason := reason or ("" if now.deleted else _why_ended(name, sent, now, options.get("migration"))):
                 errors = import_module("nova.exception")
                 kind = errors.InstanceNotFound if now.deleted else errors.InstanceNotReady
                 raise kind(f"Refusing the stale call {name}: server {sent.uuid} {reason}.")
-        return method(context, **options)
+            return method(context, **options)
 
 
 def install() -> None:

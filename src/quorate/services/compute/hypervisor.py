@@ -156,8 +156,8 @@ def settings(host: str, cluster: Cluster) -> Settings:
         | _nfs(cluster)
         | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
         **key_manager.client(cluster),
-        # The folder of a server that was evacuated would block its live migration to this node.
-        **({"workarounds": {"ensure_libvirt_rbd_instance_dir_cleanup": Default("true")}} if cluster.evacuation else {}),
+        # The folder of a server that has left would block its live migration to this node (`patches.server_folders`).
+        "workarounds": {"ensure_libvirt_rbd_instance_dir_cleanup": Default("true")},
         "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},
     }
