@@ -27,7 +27,8 @@ impure: setup
 	.venv/bin/pytest -n 4 tests/unit $(PURE:%=--ignore=%)
 
 # Quorate's patches with the real Nova, which needs its own virtual environment.
-nova: build/nova/installed
+# For all faults and more seeds: make nova EVERY=1 SEEDS=200
+nova: setup build/nova/installed
 	PYTHONPATH=src build/nova/bin/python -W ignore -m unittest discover -s tests/nova -t .
 
 build/nova/installed: tests/nova/requirements.txt

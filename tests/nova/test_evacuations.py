@@ -1,4 +1,4 @@
-"""After an evacuation, a server runs on one node. A deleted one runs on none."""
+"""After an evacuation, a server runs on one node, with its data. A deleted one runs on none."""
 
 from unittest import mock
 
@@ -7,74 +7,80 @@ from nova.db.main import models
 
 from nova import context
 from quorate.node.evacuation import stages
-from quorate.node.patches import evacuation_target, stale_calls
+from quorate.node.evacuation.survey import survey
+from quorate.node.patches import evacuation_target
 
 from . import cloud
 
 
 class Evacuations(cloud.Cloud):
     def evacuate(self, target):
-        """Returns when the target has concluded it."""
-        ended = []
-        with mock.patch.object(evacuation_target, "_insist", side_effect=lambda work: ended.append(work())):
-            self.nova.act(self.server, "evacuate", host=target)
-            self.await_that(lambda: ended)
+        self.nova.act({"id": self.server}, "evacuate", host=target)
+        self.machines.deliver()
+
+    def delete_at(self, step):
+        def before_step(_program, what):
+            if what == step:
+                self.machines.before_step = None
+                self.written.clear()
+                self.ask("DELETE", f"servers/{self.server}")
+
+        self.machines.before_step = before_step
 
     def test_a_queued_start_makes_no_second_copy(self):
-        self._stop_server(self.server)
+        self.act("os-stop")
         self.cut_power("cmp1")
-        self.api.post_server_action(self.server["id"], {"os-start": None})
-        self.nova.set_stage(self.nova.services()["cmp1"], stages.FENCED)
+        self.act("os-start")
+        self.fence("cmp1")
         self.evacuate("cmp2")
-        driver = self.computes["cmp1"].driver
-        with (
-            mock.patch.object(stale_calls, "why_stale", wraps=stale_calls.why_stale) as checked,
-            mock.patch.object(driver, "power_on") as started,
-        ):
-            self.power_on("cmp1")
-            self.await_that(lambda: checked.called or started.called)
-            self.computes["cmp1"].stop()  # waits for the end of the call
-        started.assert_not_called()
-        self.assertEqual(["cmp2"], self.domains())
+        self.act("os-start")
+        self.run_for(40)
+        self.assertEqual((["cmp2"], []), (self.domains(), self.machines.queues["cmp1"]))
 
     def test_a_server_that_is_deleted_meanwhile_does_not_run_on(self):
         self.fence("cmp1")
-        driver = self.computes["cmp2"].driver
-        spawn = driver.spawn
-
-        def delete_and_spawn(*arguments, **options):
-            self._delete_server(self.server)
-            spawn(*arguments, **options)
-
-        with mock.patch.object(driver, "spawn", delete_and_spawn):
-            self.evacuate("cmp2")
-        self.power_on("cmp1")
+        self.delete_at("define")
+        self.evacuate("cmp2")
+        self.run_for(40)
         self.assertEqual([], self.domains())
 
     def test_a_target_that_restarts_removes_a_deleted_server(self):
         self.fence("cmp1")
-        driver = self.computes["cmp2"].driver
-        spawn, ended = driver.spawn, []
-
-        def spawn_and_delete(*arguments, **options):
-            spawn(*arguments, **options)
-            self._delete_server(self.server)
-
-        with (
-            mock.patch.object(driver, "spawn", spawn_and_delete),
-            mock.patch.object(evacuation_target, "_insist", ended.append),
-        ):
-            self.nova.act(self.server, "evacuate", host="cmp2")
-            self.await_that(lambda: ended)
-        self.power_on("cmp2")
+        self.delete_at("define")
+        with mock.patch.object(evacuation_target, "_insist"):
+            self.evacuate("cmp2")
+        self.assertIn("cmp2", self.domains())
+        self.kill("cmp2")
+        self.run_for(10)
         self.assertNotIn("cmp2", self.domains())
 
     def test_a_row_number_may_be_used_again_after_a_restore(self):
-        other = self._create_server(host="cmp1", networks="none")
+        other = self.create()
         self.fence("cmp1")
         self.evacuate("cmp2")
         forget = database.pick_context_manager_writer(lambda each: each.session.query(models.Migration).delete())
         forget(context.get_admin_context())
         self.server = other
         self.evacuate("cmp2")
-        self.assertEqual("cmp2", self.host())
+        self.assertEqual("cmp2", self.record().host)
+
+
+class WithALocalDisk(cloud.Cloud):
+    has_ceph = False
+
+    def test_it_stays_even_if_all_nodes_are_set_to_ceph(self):
+        for name, each in self.hypervisors.items():
+            each.has_ceph = True
+            self.managers[name].update_available_resource(context.get_admin_context())
+        self.hypervisors["cmp1"].has_ceph = False
+        self.assertEqual({"cmp2", "cmp3"}, self.nova.with_trait(stages.SHARED_DISKS))
+        found = survey({"racks": {}}, self.nova, self.pings, lambda _: "")
+        self.assertEqual({self.server: "local disk"}, found["unprotected"])
+
+        self.fence("cmp1")
+        self.nova.act({"id": self.server}, "evacuate")
+        self.machines.deliver()
+        self.assertIn("lacks this server's disk", str(self.ask("GET", f"servers/{self.server}")))
+        self.run_for(40)
+        self.act("reboot", type="HARD")
+        self.assertEqual((["cmp1"], "active"), (self.domains(), self.record().vm_state))

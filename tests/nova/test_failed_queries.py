@@ -18,8 +18,9 @@ class Lists(cloud.Cloud):
         ):
             with self.failing(query):
                 self.assertRaises(Failed, ask)
-        self.assertEqual([self.server["id"]], [each["id"] for each in self.nova.servers(host="cmp1")])
+        self.assertEqual([self.server], [each["id"] for each in self.nova.servers(host="cmp1")])
 
     def test_a_deleted_server_is_still_not_found(self):
-        self._delete_server(self.server)
-        self.api.api_get(f"/servers/{self.server['id']}", check_response_status=[404])
+        self.ask("DELETE", f"servers/{self.server}")
+        self.machines.deliver()
+        self.assertEqual(404, self.assertRaises(Failed, self.ask, "GET", f"servers/{self.server}").status)

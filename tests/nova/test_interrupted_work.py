@@ -1,0 +1,104 @@
+"""A host fails before each step of a request. The work ends, and the server keeps its data.
+
+There are hundreds of trials. `make nova` runs a part of them, and `make nova EVERY=1` all.
+"""
+
+import contextlib
+import os
+
+from quorate.node.shared.errors import Failed
+
+from . import cloud, invariants
+from .forks import Trials
+from .machines import CONTROLLER
+
+EVERY, FIRST = (int(os.environ.get(name) or usual) for name, usual in (("EVERY", 13), ("FIRST", 0)))
+FAULTS = ("kill", "reboot", "loss")
+"""After a reboot, the node is back before it is fenced. After a loss it isn't, until the server has had its chance."""
+
+
+class InCeph(cloud.Cloud):
+    optional = frozenset()
+    """The volumes that the request may detach."""
+
+    def setUp(self):
+        super().setUp()
+        self.volume = self.cinder.new()
+        self.attach(self.volume)
+
+    def interrupt(self, request, state="active"):
+        trials, steps, failed = Trials(self), [], []
+
+        def before_step(program, what):
+            peers = {"cmp1", "cmp2"} - {program} if what.startswith(("message", "hand over")) else ()
+            of_program = ("kill",) if program == CONTROLLER else FAULTS
+            for name, fault in (*((program, it) for it in of_program), *((it, "loss") for it in sorted(peers))):
+                steps.append(title := f"{len(steps)}: {fault} of {name} before {what} on {program}")
+                if (len(steps) - 1) % EVERY == FIRST and trials.fork(title):
+                    self.machines.before_step = None
+                    failed.extend((name, fault))
+                    self.kill(name) if fault == "kill" else self.cut_power(name)
+                    return
+
+        self.nova.disable(self.nova.services()["cmp3"], "so that cmp2 is the target")
+        with trials.ending():
+            self.machines.before_step = before_step
+            with contextlib.suppress(Failed):
+                request()
+            self.machines.before_step = None
+            if failed:
+                self.recover(*failed)
+            assert not (left := invariants.unsettled(self)), left
+            empty = [each for each in self.glance.images.values() if each["status"] == "queued"]
+            assert not empty or steps[-1].endswith("Instance.save on ctl"), "only `audit` finds one without a task"
+            self.assertIn(self.record().vm_state, state.split())
+            self.assertIn(
+                self.volume, self.hypervisors[self.record().host].instances[self.server].volumes | self.optional
+            )
+        trials.assert_passed()
+
+    def recover(self, name, fault):
+        self.nova.enable(self.nova.services()["cmp3"])
+        if fault == "loss":
+            self.broken.add(name)
+            self.run_until(lambda: not invariants.unsettled(self), 0)
+        if name != CONTROLLER:
+            self.power_on(name)
+        self.run_for(cloud.TICK)
+        self.run_until(lambda: not invariants.unsettled(self) and not self.said, 400)
+
+    def test_a_resize(self):
+        self.interrupt(lambda: self.act("resize", flavorRef="2"), "active resized")
+
+    def test_a_confirmation(self):
+        self.resize()
+        self.interrupt(lambda: self.act("confirmResize"), "active resized")
+
+    def test_a_revert(self):
+        self.resize()
+        self.interrupt(lambda: self.act("revertResize"), "active resized")
+
+    def test_a_live_migration(self):
+        self.interrupt(lambda: self.act("os-migrateLive", host=None, block_migration="auto"))
+
+    def test_an_attachment(self):
+        self.interrupt(lambda: self.attach(self.cinder.new()))
+
+    def test_a_detachment(self):
+        self.optional = {self.volume}
+        self.interrupt(lambda: self.detach(self.volume))
+
+    def test_a_snapshot(self):
+        self.interrupt(lambda: self.act("createImage", name="copy"))
+
+    def test_a_stop_and_a_start(self):
+        self.interrupt(lambda: (self.act("os-stop"), self.act("os-start")), "active stopped")
+
+    def resize(self):
+        self.nova.disable(self.nova.services()["cmp3"], "so that cmp2 is the target")
+        self.act("resize", flavorRef="2")
+
+
+class WithLocalDisks(InCeph):
+    has_ceph = False
+    test_an_attachment = test_a_detachment = test_a_snapshot = test_a_stop_and_a_start = None
