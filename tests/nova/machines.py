@@ -1,7 +1,7 @@
 """The programs of a cloud and their messages, in one thread. So a seed decides everything that happens.
 
-A call runs at once. A cast waits in its receiver's queue until `deliver`. Each effect of a program is a `step`, and a
-program can be killed before any of them.
+A call runs at once. A cast waits in its receiver's queue until `deliver`, and so does a call to a dead node, although
+it times out. Each effect of a program is a `step`, and a program can be killed before any of them.
 """
 
 import contextlib
@@ -81,8 +81,10 @@ class Machines:
         self.step(f"message {message['method']}")
         queue = target.server if target.topic == "compute" else target.topic
         incoming = SimpleNamespace(ctxt=context, message=copy.deepcopy(message), client_timeout=None)
+        if not wait_for_reply or queue not in self.dispatchers:
+            self.queues[queue].append(lambda: self.dispatchers[queue].dispatch(incoming))
         if not wait_for_reply:
-            return self.queues[queue].append(lambda: self.dispatchers[queue].dispatch(incoming))
+            return None
         if queue in self.dispatchers:
             with self.running(self._program(queue)):
                 try:

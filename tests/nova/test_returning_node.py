@@ -57,3 +57,17 @@ class Returning(cloud.Cloud):
             ended.assert_not_called()
             self.assertRaises(LookupError, tracker.clean_compute_node_cache, [renumbered])
         self.assertEqual(signal.SIGTERM, ended.call_args.args[1])
+
+    def test_the_target_of_an_undone_migration_does_not_take_the_port(self):
+        def before_step(_program, what):
+            if what == "message post_live_migration_at_destination":
+                self.cut_power("cmp2")
+                self.broken.add("cmp2")
+
+        self.machines.before_step = before_step
+        self.act("os-migrateLive", host="cmp2", block_migration="auto")
+        self.run_for(40)
+        self.assertEqual((RUNNING, []), (self.state(), invariants.unsettled(self)))
+        self.power_on("cmp2")
+        self.run_for(30)
+        self.assertEqual((["cmp1"], []), (self.domains(), invariants.unsettled(self)))

@@ -80,7 +80,7 @@ class Nova:
         """Whether a server may have been handed over to this host, while Nova still has it on another one."""
         return any(
             each["dest_compute"] == host
-            for status in ("running", outcome.INTERRUPTED)
+            for status in (*outcome.TRANSFERRING, outcome.INTERRUPTED)
             for each in self._list("os-migrations", host=host, status=status)["migrations"]
         )
 

@@ -17,7 +17,8 @@ CONFIRMING = "confirming"
 
 INTERRUPTED, DONE = "interrupted", "done"
 """States of Nova's record. The first revokes the move. With the second, only a fenced node has to clean up."""
-UNDER_WAY = ("accepted", "queued", "preparing", "running", "pre-migrating", "migrating", "post-migrating")
+TRANSFERRING = ("running", "running (post-copy)")
+UNDER_WAY = ("accepted", "queued", "preparing", *TRANSFERRING, "pre-migrating", "migrating", "post-migrating")
 OPEN = (*UNDER_WAY, CONFIRMING, "reverting", INTERRUPTED)
 CLOSED = ("confirmed", "reverted", "completed", "error", "failed", "cancelled")
 
@@ -37,7 +38,7 @@ def place(task: str, source: str, target: str, *, is_at_target: bool, has_local_
 
 def _after_live_migration(source: str, target: str, *, has_local_disk: bool) -> str | None:
     """The domain on the target is paused until the handover. Only from then on does it outlast a power cut."""
-    if target == PAUSED:
+    if target == PAUSED or (source, target) == (PAUSED, RUNNING):  # with post-copy, the source still has memory
         return None
     if source == RUNNING or target == ABSENT:
         return SOURCE

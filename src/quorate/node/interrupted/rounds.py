@@ -54,7 +54,7 @@ def install() -> None:
         except Exception:
             log().exception("The end of a live migration was interrupted", instance=server)
             with _logged():  # without this, the move counts as interrupted only after a while
-                for record in moves.records(own_context(), instance_uuid=server.uuid, status="running"):
+                for record in moves.records(own_context(), instance_uuid=server.uuid, status=[*outcome.TRANSFERRING]):
                     moves.revoke(record)
 
     manager.__init__, manager._init_instance, manager.post_start_hook = init, init_instance, post_start_hook

@@ -18,6 +18,8 @@ from quorate.node.interrupted import outcome
 DELETE = "terminate_instance"
 ONCE = ("start_instance", "stop_instance")
 """nova-compute repeats these by itself at its start."""
+ON_TARGET = {"pre_live_migration": ("preparing",), "post_live_migration_at_destination": outcome.TRANSFERRING}
+"""These move ports and volumes, and don't name their migration. Each needs one in such a state."""
 
 
 def why_stale(call: str, host: str, sent: Any, now: Any) -> str:
@@ -55,9 +57,14 @@ def _calls(manager: Any) -> Counter[str]:
     return calls
 
 
-def _why_ended(call: str, sent: Any, now: Any, move: Any) -> str:
+def _why_ended(call: str, host: str, sent: Any, now: Any, move: Any) -> str:
     """Why the work of a call is over."""
-    if move is not None and move.migration_type != "evacuation":
+    if call in ON_TARGET:
+        wanted = {"instance_uuid": now.uuid, "status": [*ON_TARGET[call]]}
+        found = import_module("nova.objects").MigrationList.get_by_filters(now._context, wanted)
+        if not any(each.dest_compute == host for each in found):
+            return "isn't migrating to this node any more"
+    elif move is not None and move.migration_type != "evacuation":
         status = move.get_by_id(now._context, move.id).status
         if status != move.status and status in (outcome.INTERRUPTED, outcome.DONE, *outcome.CLOSED):
             return f"has this move as {status}"
@@ -86,7 +93,9 @@ class _Checked:
         with busy(getattr(self._endpoint, "manager", self._endpoint), sent.uuid):
             now = sent.get_by_uuid(context.elevated(read_deleted="yes"), sent.uuid, expected_attrs=[])
             reason = why_stale(name, self._host, sent, now)
-            if reason := reason or ("" if now.deleted else _why_ended(name, sent, now, options.get("migration"))):
+            if not reason and not now.deleted:
+                reason = _why_ended(name, self._host, sent, now, options.get("migration"))
+            if reason:
                 errors = import_module("nova.exception")
                 kind = errors.InstanceNotFound if now.deleted else errors.InstanceNotReady
                 raise kind(f"Refusing the stale call {name}: server {sent.uuid} {reason}.")
