@@ -31,7 +31,8 @@ def files(address: IPv4Interface, nic: str) -> dict[str, tuple[str, int]]:
         f"etc/systemd/network/10-{nic}.network.d/switch.conf": ("[Link]\nARP=no\n", 0o644),
         PROGRAM: (PROGRAM_TEXT.format(bridge=BRIDGE, nic=nic, address=address.ip), 0o755),
         f"etc/systemd/network/10-{BRIDGE}.network": (
-            f"[Match]\nName={BRIDGE}\n\n[Network]\nAddress={address}\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n",
+            f"[Match]\nName={BRIDGE}\n\n[Link]\nActivationPolicy=always-up\n\n"  # as for the interfaces of servers
+            f"[Network]\nAddress={address}\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n",
             0o644,
         ),
     }
