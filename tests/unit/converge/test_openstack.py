@@ -19,7 +19,7 @@ from quorate.steps.data import migrations
 from quorate.steps.data.brokers import SetPassword
 from quorate.steps.data.databases import PLUGIN, password_hash
 from quorate.steps.data.first import ChooseFirst
-from quorate.steps.data.identity import GRANTED, PROJECT
+from quorate.steps.data.identity import PROJECT
 from quorate.steps.data.migrations import Migrate, RegisterCell
 from quorate.steps.pacemaker import restarts, staging
 from quorate.steps.pacemaker.cluster import Configure
@@ -69,7 +69,11 @@ SCHEMAS = "cluster: create databases and their accounts"
         ({"roles": frozenset({("admin", "admin", "admin")})}, "(not registered: account glance)"),
         ({"services": {}}, "(not registered: service keystone, service glance)"),
         (
-            {"roles": frozenset({("admin", "admin", "admin"), *(("glance", PROJECT, each) for each in GRANTED)})},
+            {
+                "roles": frozenset(
+                    {("admin", "admin", "admin"), *(("glance", PROJECT, each) for each in ("service", "admin"))}
+                )
+            },
             "(account glance doesn't need the role admin)",
         ),
         ({"error": "ERROR 2002"}, f"{SCHEMAS} (the database returns an error (ctl1: ERROR 2002))"),
