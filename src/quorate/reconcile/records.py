@@ -19,20 +19,9 @@ CINDER_ATTACHMENTS = ("cinder", "volume_attachment")
 MOVES, NODES = ("nova", "migrations"), ("nova", "compute_nodes")
 PROVIDERS, BINDINGS = ("placement", "resource_providers"), ("neutron", "ml2_port_bindings")
 IMAGES, PROPERTIES = ("glance", "images"), ("glance", "image_properties")
-TABLES = (
-    SERVERS,
-    ATTACHMENTS,
-    MOVES,
-    NODES,
-    VOLUMES,
-    CINDER_ATTACHMENTS,
-    PORTS,
-    BINDINGS,
-    ALLOCATIONS,
-    PROVIDERS,
-    IMAGES,
-    PROPERTIES,
-)
+TABLES = (SERVERS, ATTACHMENTS, MOVES, NODES, VOLUMES, CINDER_ATTACHMENTS, PORTS, BINDINGS, ALLOCATIONS, PROVIDERS)
+AUDITED = (*TABLES, IMAGES, PROPERTIES)
+"""A restore needs only the first ones."""
 RECENT = "COALESCE(updated_at, created_at) > UTC_TIMESTAMP() - INTERVAL 10 MINUTE"
 ENDED = "'confirmed', 'reverted', 'error', 'failed', 'completed', 'cancelled'"
 """The states of a move that has ended. An evacuation is "done" until its source has removed its copy."""
@@ -190,7 +179,7 @@ async def in_use(hosts: Hosts, design: Design) -> Records:
     """Those of the running database, without the history. Raises HostError."""
     server = Sql(await hosts.host(await active_on(hosts, design, NAME)), SOCKET)
     names = {schema.name for schema in design.schemas}
-    return await read({table: server for table in TABLES if table[0] in names}, with_history=False)
+    return await read({table: server for table in AUDITED if table[0] in names}, with_history=False)
 
 
 def sources(server: Sql, tables: Container[Table]) -> dict[Table, Sql]:

@@ -61,7 +61,7 @@ async def cloud(sql, folder, nodes, servers):
 
     async def look():
         endpoints = [Endpoint(name, "127.0.0.1", name, port=server.get_port()) for name in domains]
-        tables = records.sources(sql, records.TABLES)
+        tables = dict.fromkeys(records.AUDITED, sql)
         async with Hosts(endpoints, folder / "config") as hosts:
             with mock.patch.object(records, "in_use", lambda *_: records.read(tables, with_history=False)):
                 return await audit.look(hosts, SimpleNamespace(compute_hosts=domains))
