@@ -157,7 +157,7 @@ class Search(cloud.Cloud):
         return trials
 
     def assert_finds(self, symptom, first):
-        """`first` only saves time. About one seed in ten finds each fault."""
+        """`first` is a seed that is known to find it, which saves time."""
         trials = self.search(range(first, 60), symptom)
         self.assertIn(symptom, "".join(trials.failures))
 

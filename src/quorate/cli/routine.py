@@ -42,9 +42,7 @@ def maintain(
     Refuses if the cloud can't spare it.
     """
     site = Site.open(file)
-    if node not in site.cluster.all_hosts:
-        what = f"`{node}` is neither a controller nor a compute node"
-        raise InputError(what, where=str(file), todo=suggestion(node, site.cluster.all_hosts))
+    require_host(site, node, str(file))
     if end:
         _run(site, lambda hosts: draining.end_maintenance(site, hosts, node), yes=True)
         print(f"{node} runs services again.")
@@ -73,6 +71,13 @@ def restart(service: Service, yes: Yes = False, file: ClusterFile = DEFAULT_FILE
     found = _service(site, service)
     _run(site, lambda hosts: routine.restart(hosts, site.design, found), yes=yes)
     print(f"{service} has restarted.")
+
+
+def require_host(site: Site, name: str, where: str) -> None:
+    """Raises InputError unless the cluster file has this host."""
+    if name not in site.cluster.all_hosts:
+        what = f"`{name}` is neither a controller nor a compute node"
+        raise InputError(what, where=where, todo=suggestion(name, site.cluster.all_hosts))
 
 
 async def _free(site: Site, hosts: Hosts, node: str) -> Work:

@@ -11,10 +11,9 @@ from quorate import live
 from quorate.backup import failures
 from quorate.cli import audit, backup, effects
 from quorate.cli.progress import progress
-from quorate.cli.routine import Yes
+from quorate.cli.routine import Yes, require_host
 from quorate.cli.site import ClusterFile
-from quorate.cluster.findings import suggestion
-from quorate.errors import HostError, InputError, Refused
+from quorate.errors import HostError, Refused
 from quorate.hosts import Hosts
 from quorate.hosts.turns import in_turns
 from quorate.hosts.waiting import until
@@ -67,9 +66,7 @@ def upgrade(
     """
     site = Site.open(file)
     for name in host or ():
-        if name not in site.cluster.all_hosts:
-            what = f"`{name}` is neither a controller nor a compute node"
-            raise InputError(what, where="--host", todo=suggestion(name, site.cluster.all_hosts))
+        require_host(site, name, "--host")
     database = site.cluster.services.database
     backup_hosts = database.on if database and not no_backup else ()
     with only_one(site.enter()):
