@@ -67,6 +67,7 @@ class LinkAction(enum.StrEnum):
     """Actions on a machine's link."""
 
     CUT = "cut"
+    UNPLUG = "unplug"
     HEAL = "heal"
 
 
@@ -258,12 +259,12 @@ def link(
     network: Annotated[str, typer.Argument(help="A network of the cluster file, or `bmc`.", metavar="NETWORK")],
     file: ClusterFile = DEFAULT_FILE,
 ) -> None:
-    """Cut a node's link to a network, as if the cable was unplugged, or restore it."""
+    """Cut a node's link to a network, or restore it. With `unplug`, a container also loses the carrier."""
     site = _with_node(file, node)
     known = [*site.cluster.all_hosts[node].links, *site.cluster.provider_interfaces(node), "bmc"]
     if network not in known:
         raise InputError(f"{node} has no link to `{network}`", where=str(file), todo=f"name one of: {', '.join(known)}")
-    site.lab.connect(node, network, action is LinkAction.HEAL)
+    site.lab.connect(node, network, action is LinkAction.HEAL, carrier=action is not LinkAction.UNPLUG)
 
 
 @app.command()

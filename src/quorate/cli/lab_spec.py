@@ -5,7 +5,7 @@ from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 
 from quorate.cli import lab_bmcs
 from quorate.cluster.bmc import LAST_BMC
-from quorate.cluster.model import SSH_USER, Cluster, Host, Network, Services
+from quorate.cluster.model import SSH_USER, Cluster, Host, Network, Services, Use
 from quorate.design.model import Design
 from quorate.errors import InputError
 from quorate.lab import (
@@ -77,6 +77,7 @@ def spec_of(site: Site, *, bare: bool = False, nodes: Nodes = Nodes.KERNELS) -> 
         data_bytes=sum(volume.size for volume in site.design.volumes) + (1 << 30),
         nodes=nodes,
         ceph=_ceph(site),
+        tunnels_on=cluster.carrier(Use.TUNNEL).name,
         user=None if cluster.ssh_user == SSH_USER else cluster.ssh_user,
         names={cluster.internal_name: cluster.front.ip} if cluster.internal_name else {},
         public_names={cluster.public_name: (cluster.public_front or cluster.front).ip} if cluster.public_name else {},

@@ -1,7 +1,7 @@
 """A small Ceph cluster in a container, in place of the one that a site has outside of its cloud.
 
 It has the site's monitor addresses, pools and users, with cephx and the permissions from docs/ceph.md. One OSD keeps
-one copy of the data, in a sparse file. No fault of a drill affects it.
+one copy of the data, in a sparse file.
 """
 
 import shlex
@@ -66,6 +66,14 @@ RemainAfterExit=yes
 StandardOutput=journal+console
 ExecStart=/bin/sh /etc/ceph/start
 """
+AFTER_PAUSE = """\
+last=$(date +%s)
+while sleep 2; do
+    now=$(date +%s)
+    [ $((now - last)) -lt 10 ] || { until ceph osd down 0; do sleep 1; done; now=$(date +%s); }
+    last=$now
+done >/dev/null 2>&1 &"""
+"""Lets the OSD peer again. With one copy, a placement group stays "laggy" for ever once its lease has expired."""
 
 
 class Ceph:
@@ -157,7 +165,9 @@ def _script(spec: CephSpec, fsid: uuid.UUID, addresses: list[str]) -> Iterator[s
     yield "ceph-osd -i 0"
     yield "ceph-mgr -i a"
     yield "ceph auth import -i /etc/ceph/users"
+    yield "ceph health mute MGR_MODULE_DEPENDENCY --sticky"  # clients need none of the manager's modules
     for pool in map(shlex.quote, spec.pools):
         yield f'ceph osd pool create {pool} && rbd pool init {pool} & jobs="$jobs $!"'  # each waits for new maps
     yield "for job in $jobs; do wait $job; done"
+    yield AFTER_PAUSE
     yield f"touch /{READY}"

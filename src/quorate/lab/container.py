@@ -44,7 +44,7 @@ cd "$folder"
 [ "$hierarchy" = /sys/fs/cgroup ] || mount --bind "$hierarchy" /sys/fs/cgroup
 mkdir -p /run/systemd
 mount -t tmpfs tmpfs /run/systemd
-rm -rf work
+rm -rf work/work
 mkdir -p -m 755 changes work root
 mount -t overlay overlay -o lowerdir=image,upperdir=changes,workdir=work,volatile root
 umask 022

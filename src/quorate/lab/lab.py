@@ -242,13 +242,22 @@ class Lab:
         """Resumes a suspended machine."""
         self.machine(name).thaw()
 
+    def hang(self, name: str) -> None:
+        """Suspends the processes of a container. Its kernel still answers. `thaw` resumes them."""
+        container.Container(name, self.folder / name, self.namespace).freeze(())
+
+    def suspend_ceph(self, *, suspended: bool) -> None:
+        """Suspends or resumes the processes of its Ceph, if it has one."""
+        own = container.Container("ceph", self.folder / ceph.FOLDER, self.namespace)
+        (own.freeze if suspended else own.thaw)(())
+
     # Networks
 
-    def connect(self, name: str, network: str, connected: bool) -> None:
+    def connect(self, name: str, network: str, connected: bool, *, carrier: bool = True) -> None:
         """Connects or cuts a machine's link to a network. Raises LabError for the link to the lab's own network."""
         if network == "lab":
             raise LabError("this link can't be cut: Quorate reaches the machine over it", where=name)
-        self.namespace.connect(self.spec, name, network, connected)
+        self.namespace.connect(self.spec, name, network, connected, carrier=carrier)
 
     def drop(self, drops: Sequence[DropSpec]) -> None:
         """Drops these frames on the networks, and no others."""
@@ -310,6 +319,7 @@ class Lab:
             self.repair_bmc(machine.name)
             for file in self.outlet_files(machine.name):
                 file.unlink(missing_ok=True)
+        self.suspend_ceph(suspended=False)
         self.drop(())
         self.stop_duplicate_address()
 
@@ -452,7 +462,9 @@ def _fixed(spec: LabSpec) -> dict[str, Any]:
 
     It can change from `--bare` to complete and back: its image has the same packages, installed or as files.
     """
-    fixed = spec.model_dump(exclude={"firmware_seconds", "bmc_seconds", "packages", "offline", "public_names"})
+    fixed = spec.model_dump(
+        exclude={"firmware_seconds", "bmc_seconds", "packages", "offline", "public_names", "tunnels_on"}
+    )
     for machine in fixed["machines"]:
         del machine["software"]
     software = {machine.name: spec.software(machine.name) for machine in spec.machines}

@@ -4,7 +4,7 @@ A port is a tap device for a kernel, or one end of a veth pair for a container.
 
 Nothing outside the namespace is changed, so removing it removes all networks.
 
-To cut a link, its port is detached from the bridge. As with a cable pulled out of a switch, neither end gets a signal.
+To cut a link, its port is detached from the bridge. The machine keeps its carrier, unless the port is also set down.
 To disconnect a BMC or the clients, their address is removed from the bridge. nftables rules on the bridges drop frames.
 """
 
@@ -19,7 +19,7 @@ from typing import Any
 from quorate.errors import LabError
 from quorate.lab.command import run
 from quorate.lab.seed import links_of
-from quorate.lab.spec import LAB_NETWORK, BmcSpec, DropSpec, LabSpec, NetworkSpec, Nodes
+from quorate.lab.spec import LAB_NETWORK, TUNNELS, BmcSpec, DropSpec, LabSpec, NetworkSpec, Nodes
 
 _CLONE_NEWNET = 0x40000000  # setns(2)
 
@@ -91,11 +91,19 @@ class Namespace:
             self._ip("tuntap", "add", name, "mode", "tap")
         self._ip("link", "set", name, "mtu", str(mtus[bridge]), "master", bridge, "up")
 
-    def connect(self, spec: LabSpec, machine: str, network: str, connected: bool) -> None:
-        """Connects or cuts a machine's link to a network."""
-        number = _link_number(spec, machine, network)
-        master = ("master", bridges(spec)[network]) if connected else ("nomaster",)
-        self._ip("link", "set", tap(spec, machine, number), *master)
+    def connect(self, spec: LabSpec, machine: str, network: str, connected: bool, *, carrier: bool = True) -> None:
+        """Connects or cuts a machine's link to a network. Only a container notices a cut without `carrier`."""
+        has_tunnels = network == spec.tunnels_on and spec.machine(machine).has_switch
+        for each in (network, TUNNELS) if has_tunnels else (network,):
+            # On a detached port, this host would still answer ARP for the addresses of its bridges.
+            master = ("master", bridges(spec)[each], "arp", "on") if connected else ("nomaster", "arp", "off")
+            self._ip(
+                "link",
+                "set",
+                tap(spec, machine, _link_number(spec, machine, each)),
+                *master,
+                "up" if carrier else "down",
+            )
 
     def set_bmc_reachable(self, spec: LabSpec, machine: str, reachable: bool) -> None:
         """Connects or disconnects a machine's BMC. Its address is on the bridge, so it doesn't need the machine."""

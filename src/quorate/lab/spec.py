@@ -25,7 +25,7 @@ class Nodes(enum.StrEnum):
 
 
 class _Spec(BaseModel):
-    model_config = ConfigDict(extra="forbid", frozen=True)
+    model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
 
 class LinkSpec(_Spec):
@@ -132,6 +132,8 @@ class LabSpec(_Spec):
     """DNS names for machines and clients."""
     public_names: dict[str, IPv4Address] = {}
     """DNS names for clients only."""
+    tunnels_on: str = ""
+    """The site's network for tunnels. A machine's link to the lab's own one is cut together with it."""
 
     @property
     def all_networks(self) -> tuple[NetworkSpec, ...]:

@@ -22,7 +22,7 @@ class Switchboard(Namespace):
         super().__init__("nowhere")
         self.done: list[tuple[str, ...]] = []
 
-    def connect(self, spec: LabSpec, machine: str, network: str, connected: bool) -> None:
+    def connect(self, spec: LabSpec, machine: str, network: str, connected: bool, *, carrier=True) -> None:
         self.done.append(("link", machine, network, "in" if connected else "out"))
 
     def set_bmc_reachable(self, spec: LabSpec, machine: str, reachable: bool) -> None:
