@@ -21,6 +21,7 @@ nav:
       - fencing.md
       - compute-nodes.md
       - evacuation.md
+      - dead-paths.md
       - interrupted-work.md
       - external-networks.md
       - load-balancers.md

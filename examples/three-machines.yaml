@@ -12,7 +12,7 @@ services:
   identity:
   image:
   placement:
-  compute: {evacuate: true}
+  compute: {evacuate: true, evacuate_impaired: true}
   network:
     provider_networks:
       public: {nic: ext0}

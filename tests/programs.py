@@ -31,6 +31,7 @@ PACKAGES = {
     "crm_verify": "pacemaker-cli-utils",
     "drbdadm": "drbd-utils",
     "fuser": "psmisc",
+    "ganesha.nfsd": "nfs-ganesha-vfs",
     "haproxy": "haproxy",
     "ip": "iproute2",
     "ipmitool": "ipmitool",

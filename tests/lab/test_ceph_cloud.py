@@ -89,8 +89,8 @@ def test_a_wrong_key_and_a_missing_pool_are_named_before_any_change(reference: S
 
 @pytest.mark.long
 def test_unreachable_monitors_are_named_before_any_change(reference: Site) -> None:
-    with changed(reference, "10.20.0.201, 10.20.0.202, 10.20.0.203", "10.20.0.209"):
-        assert "10.20.0.209" in reference.quorate("apply", status=1).stderr
+    with changed(reference, "10.22.0.201, 10.22.0.202, 10.22.0.203", "10.22.0.209"):
+        assert "10.22.0.209" in reference.quorate("apply", status=1).stderr
     assert not reference.json("plan")
 
 

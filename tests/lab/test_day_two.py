@@ -83,12 +83,15 @@ def test_prometheus_and_the_page_show_a_lost_node(office, tmp_path):
         assert alerts(query, ".*") == []
         for panel in json.loads((tmp_path / "dashboard.json").read_text())["panels"]:
             text = panel["targets"][0]["expr"].replace("$cluster", "office")
-            if not re.search("backup|haproxy", text):
+            if not re.search("backup|haproxy|store|canary", text):
                 assert query(text), text
         await_that(lambda: re.search("Healthy.*database:", browser.get("/").text, re.S), "a prediction")
         office.quorate("lab", "fail", "ctl3")
         await_that(lambda: alerts(query, "firing") == [("QuorateNodeLost", "ctl3")], "one alert")
-        await_that(lambda: re.search("Not ready.*lost contact with ctl3", browser.get("/").text, re.S), "the event")
+        await_that(
+            lambda: re.search("(Degraded|Outage|Unknown).*lost contact with ctl3", browser.get("/").text, re.S),
+            "the event",
+        )
     office.quorate("lab", "heal")
     make_ready(office)
 

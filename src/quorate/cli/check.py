@@ -89,7 +89,8 @@ class Topology:
         found = topology.findings(self.study, self.name, self.file.line, helping(self.fixes))
         folder = Path(self.name).with_suffix(".quorate")
         of_backups = backup_warnings.recorded(self.file.cluster, folder)
-        return [*found, *site_findings.findings(self.file, self.name, *of_backups, last_survey.problem(folder))]
+        of_status = (last_survey.problem(folder, each) for each in (last_survey.FILE, last_survey.POOLS))
+        return [*found, *site_findings.findings(self.file, self.name, *of_backups, *of_status)]
 
 
 def _today() -> date:

@@ -17,13 +17,19 @@ from quorate.drill.tools.packages import DesignPackages
 from quorate.drill.tools.processes import UnitProcesses
 from quorate.hosts import Hosts
 from quorate.lab import DropSpec, Lab, Nodes
+from quorate.monitoring import health
 from quorate.site import Site
 
 
 def tools(site: Site, hosts: Hosts) -> Tools:
     """The tools for this site. On a real site no program can cut power or unplug cables, so those need a lab."""
     database = site.cluster.services.database
+
+    async def status() -> list[str]:
+        return (await health.look(site, hosts)).missing
+
     anywhere = Tools(
+        status=status,
         processes=UnitProcesses(hosts),
         commands=NodeCommands(hosts),
         membership=ClusterMembership(hosts, site.design),
@@ -84,6 +90,12 @@ class _Machines:
     async def thaw(self, node: str) -> None:
         await asyncio.to_thread(self._lab.thaw, node)
 
+    async def hang(self, node: str) -> None:
+        await asyncio.to_thread(self._lab.hang, node)
+
+    async def suspend_ceph(self, *, suspended: bool) -> None:
+        await asyncio.to_thread(self._lab.suspend_ceph, suspended=suspended)
+
 
 class _Bmcs:
     """The BMCs of the lab's machines."""
@@ -129,6 +141,9 @@ class _Cables:
             await self._flapping
             self._flapping = None
         await asyncio.to_thread(self._lab.drop, ())
+
+    async def connect(self, node: str, network: str, *, connected: bool, carrier: bool) -> None:
+        await asyncio.to_thread(self._lab.connect, node, network, connected, carrier=carrier)
 
     async def impersonate(self, address: str) -> None:
         await asyncio.to_thread(self._lab.start_duplicate_address, IPv4Address(address))

@@ -3,7 +3,6 @@
 import asyncio
 import dataclasses
 import json
-from collections.abc import Mapping
 
 import typer
 from rich.console import Console
@@ -11,13 +10,13 @@ from rich.markup import escape
 from rich.table import Table
 
 from quorate.cli.site import ClusterFile, Format, Output
-from quorate.converge import compute_nodes
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
 from quorate.live import Replica, State
-from quorate.live.protection import Protection
-from quorate.live.settling import read_twice
 from quorate.monitoring import health
+from quorate.node.health import members
+from quorate.node.health.conditions import HEALTHY, WARNING
+from quorate.node.health.paths import listed
 from quorate.services.parts import Clone
 from quorate.site import DEFAULT_FILE, Site
 from quorate.steps.removal import aside
@@ -38,39 +37,32 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
 
     async def look() -> health.Health:
         async with site.hosts() as hosts:
-            return await health.look(site, hosts, await read_twice(hosts, site.design))
+            return await health.look(site, hosts, twice=True)
 
     found = asyncio.run(look())
     state, missing = found.state, found.missing
     if output is Format.JSON:
         unneeded = [aside.as_json(each) for each in found.set_aside]
         whole = {"ready": not missing, "missing": missing, **dataclasses.asdict(state), "set_aside": unneeded}
-        whole |= {"compute_nodes": found.compute_nodes}
+        whole |= {"compute_nodes": found.compute_nodes, "verdict": found.verdict, "parts": [*map(vars, found.parts)]}
         if servers := found.protection:
             whole["protection"] = {
                 "running": servers.running,
                 "unprotected": servers.unprotected,
                 "racks": servers.racks,
             }
+            whole["protection_age"] = servers.age
         print(json.dumps({**whole, "warnings": found.warnings}, indent=2))
     else:
-        show(site.design, state, missing, found.compute_nodes, found.protection)
-        for line in found.warnings:
-            print(f"! {line}")
+        show(site.design, found)
         if deletable := "; ".join(str(each) for each in found.set_aside if not each.needed and each.kind != "folder"):
             print(f"\nNot in the cluster file any more: {deletable}. `quorate clean` deletes this data.")
     raise typer.Exit(1 if missing else 0)
 
 
-def show(
-    design: Design,
-    state: State,
-    missing: list[str],
-    compute: Mapping[str, str] | None = None,
-    protection: Protection | None = None,
-) -> None:
-    """Prints the state as tables. `compute` has the state of each compute node."""
-    console = Console(highlight=False)
+def show(design: Design, found: health.Health) -> None:
+    """Prints the tables, and then the verdict with its reasons."""
+    console, state, compute = Console(highlight=False, emoji=False), found.state, found.compute_nodes
     quorum = "[green]quorum[/green]" if state.quorate else "[red]no quorum[/red]"
     console.print(f"Cluster [bold]{escape(design.cluster)}[/bold]: {quorum}, coordinator {state.dc or 'none'}\n")
 
@@ -111,15 +103,31 @@ def show(
     if compute:
         table = Table("Compute node", "State in Nova", box=None)
         for name, word in compute.items():
-            table.add_row(name, _good(word, word == compute_nodes.UP))
+            table.add_row(name, _good(word, word == members.UP))
         console.print()
         console.print(table)
 
+    if groups := found.groups():
+        table = Table("Part", "State", box=None)
+        for title, states in groups.items():
+            table.add_row(escape(title), "\n".join(_part(word, hosts) for word, hosts in states.items()))
+        console.print()
+        console.print(table)
+    if found.canary:
+        console.print(f"\n{found.canary}", soft_wrap=True)
+
     console.print()
-    for line in missing:
+    mark = "[red]✗[/red]" if found.missing else "[green]✓[/green]"
+    console.print(f"{mark} [bold]{found.conclusion(design)}[/bold]", soft_wrap=True)
+    for line in found.missing:
         console.print(f"[red]✗[/red] {escape(line)}", soft_wrap=True)  # it may contain a command to copy
-    if not missing:
-        console.print(f"[green]✓[/green] {health.healthy(design, protection)}")
+    for line in found.warnings:
+        print(f"! {line}")
+
+
+def _part(state: str, hosts: list[str]) -> str:
+    colour = {HEALTHY: "green", WARNING: "yellow"}.get(state, "red")
+    return f"[{colour}]{state}[/]{escape(f': {listed(hosts)}') if hosts else ''}"
 
 
 def _instances(service: ServiceDesign, design: Design, state: State) -> dict[str, tuple[str, ...]]:

@@ -7,7 +7,6 @@ from typing import Annotated
 
 import typer
 
-from quorate import live
 from quorate.backup import failures
 from quorate.cli import audit, backup, effects
 from quorate.cli.progress import progress
@@ -201,4 +200,4 @@ async def _await_health(site: Site, hosts: Hosts, name: str) -> None:
 
 
 async def _faults(site: Site, hosts: Hosts) -> list[str]:
-    return (await health.look(site, hosts, await live.read(hosts, site.design))).missing
+    return (await health.look(site, hosts)).missing

@@ -17,6 +17,7 @@ json_schema        the keys as a JSON Schema, for editors
 values             checks of single values: addresses, sizes, durations
 stores             checks of the stores of images and volumes
 ceph               the section `ceph`: its keys, defaults and checks
+canary             the same for the section `canary`
 service_settings   the site's own settings of services: their shape and values
 backup_places      where backups are stored: a folder, an SSH server or a bucket of S3
 interfaces         the port and the adapter that the name of an interface shows

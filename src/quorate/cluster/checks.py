@@ -11,6 +11,7 @@ from ipaddress import IPv4Address
 from itertools import product
 
 from quorate.cluster import bmc_checks
+from quorate.cluster.canary import problems as canary_problems
 from quorate.cluster.ceph import problems as ceph_problems
 from quorate.cluster.defaults import NETWORKS
 from quorate.cluster.facility_checks import problems as facility_problems
@@ -74,6 +75,7 @@ def problems(file: File) -> Iterator[Problem]:
         yield from check(file)
     yield from service_problems(file.written, file.cluster)
     yield from ceph_problems(file.cluster)
+    yield from canary_problems(file.cluster)
     yield from provider_network_problems(file.written, file.cluster)
     yield from facility_problems(file.written, file.cluster)
 

@@ -6,6 +6,7 @@ from datetime import date, timedelta
 from ipaddress import IPv4Address, IPv4Interface, IPv4Network
 from typing import TypeVar
 
+from quorate.cluster.canary import work_out_canary
 from quorate.cluster.ceph import work_out_ceph
 from quorate.cluster.evacuation import SERVERS, objective, work_out_evacuation
 from quorate.cluster.facility import Waiver
@@ -135,6 +136,7 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         objectives=objectives | of_servers,
         facility=work_out_facility(worked.origins, written.facility),
         ceph=work_out_ceph(worked, written.ceph),
+        canary=work_out_canary(worked, written.canary),
         waivers=_waivers(worked, written.waivers),
         compute_nodes={
             name: with_servers(worked, controllers[name], node)

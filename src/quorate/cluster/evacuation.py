@@ -9,6 +9,7 @@ from quorate.cluster.schema import WrittenCompute, WrittenObjective
 from quorate.cluster.worked import Worked
 
 PATH = ("services", "compute")
+OPTIONS = ("evacuate_after", "evacuate_at_most", "evacuate_impaired")
 AFTER = timedelta(seconds=10)
 SERVERS = "servers"
 """Their key in `objectives`."""
@@ -19,16 +20,16 @@ RESTART = timedelta(seconds=110)
 def work_out_evacuation(worked: Worked, written: WrittenCompute, nodes: int) -> Evacuation | None:
     """The settings for so many compute nodes."""
     if not worked.given(PATH, written, "evacuate").get("evacuate"):
-        for key in (
-            worked.given(PATH, written, "evacuate_after", "evacuate_at_most") if written.evacuate is None else ()
-        ):
+        for key in worked.given(PATH, written, *OPTIONS) if written.evacuate is None else ():
             what, todo = f"`{key}` has no effect without `evacuate`", "Add `evacuate: true`, or `false`."
             worked.problems.append(Problem("bad-setting", (*PATH, key), what, todo=todo, at_key=True))
         return None
     after = worked.choose((*PATH, "evacuate_after"), written.evacuate_after, AFTER, "longer than a bond's failover")
     third = max(1, nodes // 3)
     most = worked.choose((*PATH, "evacuate_at_most"), written.evacuate_at_most, third, "a third of the compute nodes")
-    return Evacuation(after=after, at_most=most)
+    why = "it can fence a node that still answers"
+    impaired = worked.choose((*PATH, "evacuate_impaired"), written.evacuate_impaired, False, why)
+    return Evacuation(after=after, at_most=most, impaired=impaired)
 
 
 def objective(worked: Worked, written: WrittenObjective, evacuation: Evacuation) -> Objective:

@@ -8,6 +8,7 @@ from quorate.cluster.facility import Kind
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
 from quorate.cluster.interfaces import port
 from quorate.cluster.model import Cluster
+from quorate.cluster.provider_networks import PROVIDER_NETWORKS
 from quorate.cluster.schema import WrittenCluster, WrittenHost
 from quorate.cluster.schema_facility import SECTIONS, WrittenFacility, WrittenNeed, WrittenRack
 
@@ -110,6 +111,10 @@ def _of_need(path: Path, word: str, value: WrittenNeed | None) -> Iterator[tuple
 def _of_cluster(written: WrittenCluster) -> Iterator[tuple[Path, str, str]]:
     for name, network in (written.networks or {}).items():
         yield from _of_need(("networks", name, "gateway"), "gateway", network.gateway)
+    for name, provider in written.services.network.provider_networks.items() if written.services.network else ():
+        yield from _of_need((*PROVIDER_NETWORKS, name, "via"), "via", provider.via)
+        for host, switches in provider.switches.items():
+            yield from _of_need((*PROVIDER_NETWORKS, name, "switches", host), "via", switches)
     hosts: dict[Path, WrittenHost] = {("nodes", name): node for name, node in (written.nodes or {}).items()}
     hosts |= {("compute-nodes", name): node for name, node in written.compute_nodes.items()}
     for path, node in hosts.items():

@@ -273,6 +273,10 @@ class ProviderNetwork(Model):
     """Neutron chooses the ID of a new VLAN network from these ranges. Empty: from all IDs."""
     mtu: int | None = None
     """None: Neutron's default, and that of the interface."""
+    via: Need | None = None
+    """The switches that the interfaces are connected to."""
+    switches: dict[str, Need] = {}
+    """By host: other switches than `via`."""
 
     def interface(self, host: str) -> str:
         """The interface of a host in `on`."""
@@ -298,6 +302,8 @@ class Evacuation(Model):
     after: timedelta
     at_most: int
     """If more nodes are silent together, none is fenced."""
+    impaired: bool = False
+    """Whether servers also leave a node that answers, but has lost its storage or a network, or hangs."""
 
 
 class Compute(SingleThreadedApi):
@@ -372,6 +378,18 @@ class Ceph(Model):
     """By use, as the pools; without `client.`."""
 
 
+class Canary(Model):
+    """A server that an ordinary member starts and deletes on a schedule."""
+
+    image: str
+    flavor: str
+    network: str
+    """The external network for its floating IP."""
+    every: timedelta
+    timeout: timedelta
+    """For each step."""
+
+
 class Objective(Model):
     """The objective of a service: the permitted downtime and data loss after one failure."""
 
@@ -398,6 +416,7 @@ class Cluster(Model):
     waivers: tuple[Waiver, ...] = ()
     compute_nodes: dict[str, ComputeNode] = {}
     ceph: Ceph | None = None
+    canary: Canary | None = None
     region: str = REGION
     ssh_user: str = SSH_USER
     metrics_port: int | None = None

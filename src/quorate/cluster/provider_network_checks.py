@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterable, Iterator
-from itertools import combinations, pairwise
+from itertools import combinations, pairwise, product
 
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
 from quorate.cluster.model import Cluster, NetworkService, ProviderNetwork
@@ -44,14 +44,14 @@ def _hosts(network: ProviderNetwork, cluster: Cluster) -> Iterator[Problem]:
     for index, host in enumerate(network.on):
         if host not in cluster.all_hosts:
             yield _undeclared((*path, "on", index), host, cluster, f"{network.name} is connected to {quoted(host)}")
-    for host in network.nics:
+    for key, host in (*product(["nics"], network.nics), *product(["switches"], network.switches)):
         if host not in cluster.all_hosts:
             what = f"{network.name} has an interface on {quoted(host)}"
-            yield _undeclared((*path, "nics", host), host, cluster, what, at_key=True)
+            yield _undeclared((*path, key, host), host, cluster, what, at_key=True)
         elif host not in network.on:
             yield Problem(
                 "key-unused",
-                (*path, "nics", host),
+                (*path, key, host),
                 f"this interface has no effect, because {network.name} isn't connected to {host}",
                 todo=f"Remove it, or add {host} to `on`.",
                 also=((*path, "on"),),

@@ -5,6 +5,7 @@ are more of them. On a controller, the traffic of servers would compete with Cor
 whenever Pacemaker fences the node. A cluster file without compute nodes has no other hosts than controllers.
 """
 
+from quorate.cluster.host_defaults import work_out_need
 from quorate.cluster.model import NetworkService, ProviderNetwork, SingleThreadedApi
 from quorate.cluster.schema import WrittenNetworkService, WrittenProviderNetwork
 from quorate.cluster.worked import Worked
@@ -48,4 +49,10 @@ def _provider_network(
         nics={host: nic for host, nic in written.nics.items() if nic},
         vlans=written.vlans or (),
         mtu=written.mtu,
+        via=work_out_need(worked, (*path, "via"), written.via),
+        switches={
+            host: need
+            for host, each in written.switches.items()
+            if (need := work_out_need(worked, (*path, "switches", host), each))
+        },
     )

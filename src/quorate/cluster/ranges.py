@@ -48,6 +48,7 @@ def expand(document: Document, sections: Iterable[str]) -> None:
     for network in document.mapping(*PROVIDER_NETWORKS):
         _in_list(document, (*PROVIDER_NETWORKS, network, "on"))
         _in_keys(document, (*PROVIDER_NETWORKS, network, "nics"))
+        _in_keys(document, (*PROVIDER_NETWORKS, network, "switches"))
 
 
 def _members(document: Document, text: str, path: Path, *, at_key: bool = False) -> list[str]:

@@ -7,6 +7,7 @@ from typing import Annotated, ClassVar, TypeVar, get_args
 
 from pydantic import BeforeValidator, Field, field_validator
 
+from quorate.cluster.canary import WrittenCanary
 from quorate.cluster.ceph import WrittenCeph, WrittenPools, WrittenUsers
 from quorate.cluster.findings import Path
 from quorate.cluster.schema_base import Written
@@ -207,6 +208,7 @@ class WrittenCompute(WrittenApi):
     evacuate: Flag = None
     evacuate_after: Silence = None
     evacuate_at_most: Count = None
+    evacuate_impaired: Flag = None
     move_encrypted: Flag = None
     processes: Processes = None
     max_processes: Processes = None
@@ -220,6 +222,8 @@ class WrittenProviderNetwork(Written):
     nics: dict[str, Interface] = Field(default_factory=dict)
     vlans: VlanRanges = None
     mtu: Mtu = None
+    via: Any = None
+    switches: dict[str, Any] = Field(default_factory=dict)
 
 
 class WrittenNetworkService(WrittenApi):
@@ -324,6 +328,7 @@ class WrittenCluster(Written):
     disk_timeout: DiskTimeout = None
     ceph: Declared[WrittenCeph] = None
     services: WrittenServices = WrittenServices()
+    canary: Declared[WrittenCanary] = None
     objectives: dict[str, WrittenObjective] = Field(default_factory=dict)
     facility: WrittenFacility = WrittenFacility()
     waivers: Waivers = ()
@@ -347,6 +352,7 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
     **{("services", key): section for key, section in _SECTIONS.items()},
     ("services", "database", "backup"): WrittenBackup,
     ("services", "network", "provider_networks", "NETWORK"): WrittenProviderNetwork,
+    ("canary",): WrittenCanary,
     ("objectives", "SERVICE"): WrittenObjective,
     ("facility",): WrittenFacility,
     ("facility", "racks", "RACK"): WrittenRack,

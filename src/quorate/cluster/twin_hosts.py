@@ -38,6 +38,7 @@ def select(document: Any, loaded: Loaded, room: int) -> list[str]:
     for provider in network.get("provider_networks", {}).values():
         _keep(provider, "on", hosts)
         _keep(provider, "nics", hosts)
+        _keep(provider, "switches", hosts)
     which = " and ".join(kept) or "none"
     return [f"of {len(nodes)} compute nodes it has {which}, because the lab has at most {len(hosts)} machines"]
 
@@ -54,6 +55,7 @@ def edits(cluster: Cluster) -> Iterator[tuple[str, tuple[str, ...]]]:
     if cluster.services.network:
         tunnels = cluster.carrier(Use.TUNNEL).name
         yield f"{tunnels} has the usual MTU, as the lab's tunnels do", ("networks", tunnels, "mtu")
+    yield "it has no canary, because it lacks the site's images", ("canary",)
     for name, node in cluster.compute_nodes.items():
         path = ("compute-nodes", name)
         yield f"the servers of {name} have QEMU's default processor", (*path, "cpu_model")

@@ -236,6 +236,13 @@ def _region(value: object) -> str:
     return written
 
 
+def _cloud_name(value: object) -> str:
+    name = text(value, "m1.tiny")
+    if not 0 < len(name) < 256 or not name.isprintable():
+        raise wrong("bad-name", f"{quoted(name)} is not a name in OpenStack", "Write 1 to 255 visible characters.")
+    return name
+
+
 def _interface_name(value: object) -> str:
     written = text(value, "eno1")
     if not re.fullmatch(r"(?!\.\.?$)[\w.-]+(:[\w.-]+)?", written, re.ASCII) or len(written) > 15:  # IFNAMSIZ of if.h
@@ -414,6 +421,8 @@ BmcTimeout = Annotated[timedelta | None, BeforeValidator(_setting("5s", "60s"))]
 BmcWait = Annotated[timedelta | None, BeforeValidator(_setting("0s", "30s"))]
 Token = Annotated[timedelta | None, BeforeValidator(_setting("500ms", "30s", "ms"))]
 MemberTimeout = Annotated[timedelta | None, BeforeValidator(_setting("1s", "5s"))]
+Period = Annotated[timedelta | None, BeforeValidator(_setting("1min", "1d"))]
+CloudName = Annotated[str | None, BeforeValidator(_cloud_name)]
 Silence = Annotated[timedelta | None, BeforeValidator(_setting("5s", "300s"))]
 Flag = Annotated[bool | None, BeforeValidator(_flag)]
 Count = Annotated[int | None, BeforeValidator(_count)]

@@ -13,6 +13,7 @@ from quorate.cluster.model import (
     Api,
     BlockStorage,
     Bmc,
+    Canary,
     Cluster,
     Compute,
     ComputeNode,
@@ -54,6 +55,7 @@ def spell(cluster: Cluster) -> dict[str, Any]:
         "disk_timeout": units.write_duration(cluster.disk_timeout),
         **({"ceph": cluster.ceph.model_dump(mode="json")} if cluster.ceph else {}),
         "services": {name: _service(body) for name, body in cluster.services.declared().items()},
+        **({"canary": _canary(cluster.canary)} if cluster.canary else {}),
         "objectives": {name: _objective(objective) for name, objective in cluster.objectives.items()},
         **({"facility": _facility(cluster.facility)} if cluster.facility != Facility() else {}),
         **({"waivers": [_waiver(waiver) for waiver in cluster.waivers]} if cluster.waivers else {}),
@@ -108,6 +110,10 @@ def _network(network: Network) -> dict[str, Any]:
     vip = {"vip": str(network.vip.ip)} if network.vip else {}
     given = network.model_dump(mode="json", include={"fqdn", "mtu", "subnets"}, exclude_defaults=True)
     return spelled | vip | given | {"link": network.link} | _needs({"gateway": network.gateway})
+
+
+def _canary(canary: Canary) -> dict[str, Any]:
+    return canary.model_dump() | {key: units.write_duration(getattr(canary, key)) for key in ("every", "timeout")}
 
 
 def _objective(objective: Objective) -> dict[str, Any]:
@@ -194,6 +200,7 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
             "evacuate": True,
             "evacuate_after": units.write_duration(own.after),
             "evacuate_at_most": own.at_most,
+            "evacuate_impaired": own.impaired,
         }
     if isinstance(service, NetworkService) and service.provider_networks:
         networks = {name: _provider_network(network) for name, network in service.provider_networks.items()}
@@ -216,6 +223,8 @@ def _provider_network(network: ProviderNetwork) -> dict[str, Any]:
         **({"nics": network.nics} if network.nics else {}),
         **({"vlans": vlans} if vlans else {}),
         **({"mtu": network.mtu} if network.mtu else {}),
+        **_needs({"via": network.via}),
+        **({"switches": {host: _need(each) for host, each in network.switches.items()}} if network.switches else {}),
     }
 
 

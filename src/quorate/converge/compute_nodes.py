@@ -28,6 +28,7 @@ from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_host, inspect_hosts, states_of
 from quorate.hosts.turns import in_turns
 from quorate.hosts.waiting import until
+from quorate.node.health import members
 from quorate.progress import Progress, Say
 from quorate.services import compute
 from quorate.services.blocks import node_programs
@@ -109,10 +110,7 @@ async def look(hosts: Hosts, design: Design) -> dict[str, str]:
     if not design.compute_hosts:
         return {}
     sql = sql_state(await _lists(hosts, registration(design, design.compute_hosts)))
-    if sql is None:
-        return dict.fromkeys(design.compute_hosts, UNKNOWN)
-    registered = {name: UP if is_up else DOWN for name, is_up in sql.hypervisors.items() if name in sql.mapped}
-    return {name: registered.get(name, UNREGISTERED) for name in design.compute_hosts}
+    return members.in_nova(design.compute_hosts, sql.hypervisors if sql else None, sql.mapped if sql else ())
 
 
 async def _lists(hosts: Hosts, step: Step) -> dict[str, HostState]:

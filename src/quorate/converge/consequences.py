@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from quorate.design import monitoring
+from quorate.design import canary, health, monitoring
 from quorate.design.firewall import UNIT as FIREWALL
 from quorate.design.model import Design
 from quorate.errors import HostError
@@ -23,7 +23,7 @@ from quorate.steps.pacemaker.cluster import Configure
 from quorate.steps.pacemaker.restarts import ReloadManaged, RestartManaged, RestartUnreachable
 from quorate.steps.step import Phase, Step, View
 
-WITHOUT_CLIENTS = (FIREWALL, watchdog.UNIT, galera_eviction.UNIT, monitoring.UNIT, ".timer")
+WITHOUT_CLIENTS = (FIREWALL, watchdog.UNIT, galera_eviction.UNIT, monitoring.UNIT, health.UNIT, canary.UNIT, ".timer")
 """The ends of the names of units whose restart interrupts nothing."""
 
 

@@ -8,6 +8,8 @@ precedence which service moves first when a node fails or stops
 firewall   closes the cluster's ports to other hosts
 membership the program that acts when a node is lost
 evacuation the recovery of servers from dead compute nodes
+health     the monitor of each host's stores, tunnels and uplinks
+canary     a server that a member starts on a schedule
 monitoring the exporter for Prometheus
 paths      what each host needs of its networks: their MTU, and names
 logs       the rotation of log files
@@ -18,7 +20,7 @@ successors own resource agents that replace others in clusters of earlier releas
 """
 
 from quorate.cluster.model import Cluster
-from quorate.design import logs, purge, unattended
+from quorate.design import canary, health, logs, purge, unattended
 from quorate.design.evacuation import compute_devices, recovery
 from quorate.design.fencing import devices, fencing
 from quorate.design.firewall import firewall
@@ -41,7 +43,7 @@ def work_out(cluster: Cluster) -> Design:
     whole = join([foundation(cluster), fencing(cluster), paths(cluster), *parts(cluster), recovery(cluster)])
     fence_devices = tuple(devices(cluster))
     orders = precedence(whole, (each.resource.id for each in fence_devices))
-    whole = join([whole, watchers(cluster, whole)])
+    whole = join([whole, watchers(cluster, whole), health.monitors(cluster, whole), canary.schedule(cluster)])
     whole = join([whole, exporters(cluster, whole, fence_devices)])
     whole = join([whole, orders, firewall(cluster, whole.listeners)])
     on_controllers = hypervisor.on_controllers(cluster)

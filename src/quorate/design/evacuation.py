@@ -7,10 +7,11 @@ dead BMC of a compute node would delay the failover of a controller. docs/evacua
 import json
 
 from quorate.cluster.evacuation import racks
-from quorate.cluster.model import Cluster
+from quorate.cluster.model import Cluster, Use
 from quorate.design import fencing
 from quorate.design.model import FenceDesign
-from quorate.services import block_storage, compute, identity, key_manager, openstack, placement
+from quorate.services import block_storage, compute, identity, key_manager, network, openstack, placement
+from quorate.services.blocks import watched_stores
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.parts import File, Part, Secret, Unit, join
 
@@ -58,6 +59,13 @@ def recovery(cluster: Cluster) -> Part:
         "addresses": {name: [str(link.address.ip) for link in node.links.values()] for name, node in nodes.items()},
         "devices": {name: [*map(_device, devices.get(name, ()))] for name in nodes},
     }
+    if cluster.evacuation.impaired:
+        settings |= {
+            "impaired": True,
+            "network": f"https://{cluster.front.ip}:{network.PORT}",
+            "migration": cluster.carrier(Use.MIGRATION).name,
+            "store_networks": {use: each.network for use, each in watched_stores.stores(cluster).items()},
+        }
     if key_manager.pins_servers(cluster):
         settings["block-storage"] = f"https://{cluster.front.ip}:{block_storage.PORT}"
     files = (

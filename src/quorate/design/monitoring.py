@@ -5,8 +5,9 @@ from collections.abc import Iterable, Sequence
 
 from quorate.cluster.findings import Problem
 from quorate.cluster.model import Cluster
-from quorate.design import evacuation
+from quorate.design import evacuation, health
 from quorate.design.model import FenceDesign
+from quorate.services import messaging
 from quorate.services.blocks import backup_schedule
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.database import galera
@@ -47,6 +48,14 @@ def reserves(files: Iterable[File], volumes: Iterable[Volume]) -> dict[str, list
     }
 
 
+def cinder_programs(cluster: Cluster) -> list[str]:
+    """Those that must report to its database. Without a store, the volume service has no working driver."""
+    if not (cinder := cluster.services.block_storage):
+        return []
+    wanted = {"cinder-scheduler": True, "cinder-volume": cinder.store, "cinder-backup": cinder.backup}
+    return [name for name, is_wanted in wanted.items() if is_wanted]
+
+
 def exporters(cluster: Cluster, whole: Part, fence_devices: Sequence[FenceDesign]) -> Part:
     """The exporters for all other parts."""
     if (port := cluster.metrics_port) is None:
@@ -69,7 +78,7 @@ def exporters(cluster: Cluster, whole: Part, fence_devices: Sequence[FenceDesign
     addresses = {name: str(cluster.internal_address(name)) for name in cluster.all_hosts}
 
     def settings(name: str) -> str:
-        own = {**shared, **_own(name, whole)} if name in cluster.nodes else {"port": port}
+        own = {**shared, **_own(name, cluster, whole)} if name in cluster.nodes else {"port": port}
         own |= {"has_servers": True} if name in cluster.compute_nodes else {}
         return json.dumps({"address": addresses[name], **own}, indent=1)
 
@@ -87,13 +96,24 @@ def exporters(cluster: Cluster, whole: Part, fence_devices: Sequence[FenceDesign
     )
 
 
-def _own(host: str, whole: Part) -> dict[str, object]:
+def _own(host: str, cluster: Cluster, whole: Part) -> dict[str, object]:
     units = {each.name: each.beside for each in whole.units[host] if each.enabled or each.beside}
     server = next((each.servers[host] for each in whole.services if host in each.servers), "")
+    services = {each.name: each for each in whole.services}
+    has_sql, peers = "database" in services and host in services["database"].hosts, messaging.peers(services)
     return {
+        "has_monitor": health.UNIT in units,
+        "compute_nodes": list(cluster.compute_nodes),
+        "cinder": cinder_programs(cluster),
+        "brokers": len(peers),
         "request": {
+            "hypervisors": ["nova", "nova_api"] if has_sql and cluster.compute_nodes else [],
+            "cinder": "cinder" if has_sql and cluster.services.block_storage else "",
+            "broker": peers.get(host, ""),
+            "listeners": [f"{peers[host].partition(':')[0]}:{services[messaging.NAME].port}"] if host in peers else [],
             "cluster": ["crm_mon", "links"],
             "units": sorted({*units, *units.values()} - {""}),
+            "brief": True,
             "galera": server,
         },
         "units": units,

@@ -3,7 +3,7 @@
 import dataclasses
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Self
+from typing import Any, Self
 
 
 @dataclass(frozen=True, order=True)
@@ -45,6 +45,7 @@ class Request:
     keys: frozenset[str] = frozenset()
     mountpoints: frozenset[str] = frozenset()
     texts: frozenset[str] = frozenset()
+    reports: frozenset[str] = frozenset()
     lines: frozenset[tuple[str, str]] = frozenset()
     numbers: frozenset[str] = frozenset()
     own: frozenset[str] = frozenset()
@@ -59,6 +60,8 @@ class Request:
     servers: frozenset[str] = frozenset()
     cinder: str = ""
     clock: bool = False
+    brief: bool = False
+    reserves: str = ""
 
     def __or__(self, other: Self) -> "Request":
         """Both requests in one."""
@@ -385,3 +388,7 @@ class HostState:
     """The host's clock, in seconds since 1970."""
     clock: Clock | None = None
     """None: it has the clock of another machine, as the lab's nodes do; or it wasn't requested."""
+    reports: Mapping[str, tuple[float, Any]] = field(default_factory=dict)
+    """By path: the age of a JSON file in seconds, and its content. Only existing files."""
+    reserves: Mapping[str, Any] = field(default_factory=dict)
+    """The answer of `node/inspection/reserves.py`."""

@@ -124,6 +124,8 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         unreachable=answer.get("unreachable", {}),
         folders=answer.get("folders", {}),
         texts=answer.get("texts", {}),
+        reports=answer.get("reports", {}),
+        reserves=answer.get("reserves", {}),
         lines=frozenset((path, pattern) for path, pattern in answer.get("lines", ())),
         members=tuple(sorted(answer.get("members", ()))),
         streams=tuple(answer.get("streams", ())),

@@ -9,7 +9,8 @@ galera_copies
 placement    the resources that don't run as designed
 replicas     the volumes that lack redundancy
 brokers      RabbitMQ's brokers that lack data, accept no clients, or form separate clusters
-ovn          OVN's servers that wait for others, chassis without a connection, and broken tunnels
+ovn          the state of OVN's servers and tunnels, before a change
+parts        the conditions of stores, tunnels, uplinks and services
 backups      scheduled backups that are missing, old or have failed
 settling     waiting until the cluster is ready again after a fault or a change
 effects      what clients notice of a planned change

@@ -2,18 +2,22 @@
 
 import contextlib
 import json
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
 from quorate.design import evacuation
 from quorate.errors import HostError
 from quorate.hosts import Hosts
+from quorate.hosts.facts import HostState
 from quorate.hosts.waiting import until
 from quorate.node.evacuation.daemon import RECOUNT
 from quorate.node.evacuation.properties import OPTED_OUT
 from quorate.node.evacuation.servers import listed
 
 RECOUNT_TIMEOUT = 120.0
+OLD = 90
+"""Seconds after which a report means nothing. One request to Nova may take a minute."""
 
 
 @dataclass(frozen=True)
@@ -27,6 +31,12 @@ class Protection:
     """The reasons, by the IDs of servers."""
     racks: dict[str, int] = field(default_factory=dict)
     """By rack: the further servers that have no room after its loss."""
+    age: float | None = None
+    """The seconds since the survey."""
+
+    def dated(self, sentence: str) -> str:
+        """A result of the survey, with its age."""
+        return sentence if self.age is None else f"{sentence} Counted {self.age:.0f} s ago."
 
     @property
     def summary(self) -> str:
@@ -48,10 +58,24 @@ class Protection:
 
 async def look(hosts: Hosts, active: str | None) -> Protection:
     """Asks the controller with the API address."""
+    with contextlib.suppress(HostError):
+        if active:
+            return interpret(json.loads((await (await hosts.host(active)).run("cat", evacuation.REPORT)).stdout))
+    return _without_report(active)
+
+
+def of_view(view: Mapping[str, HostState], active: str | None, in_nova: Mapping[str, str]) -> Protection:
+    """The same from an inspection. It leaves out a survey for which other nodes were up than now. Pure."""
+    age, report = view[active].reports.get(evacuation.REPORT, (0, None)) if active and active in view else (0, None)
+    if not report or age > OLD:
+        return _without_report(active)
+    found, up = interpret(report), {name for name, word in in_nova.items() if word == "up"}
+    return found if in_nova.keys() & (report["servers"] or {}).get("up", up) == up else Protection(found.missing)
+
+
+def _without_report(active: str | None) -> Protection:
     if active is None:
         return Protection(["No server can be evacuated without the API address."])
-    with contextlib.suppress(HostError):
-        return interpret(json.loads((await (await hosts.host(active)).run("cat", evacuation.REPORT)).stdout))
     todo = f"If that lasts, `journalctl -u {evacuation.UNIT}` there shows why."
     return Protection([f"{active} has no report about the compute nodes. {todo}"])
 
@@ -83,5 +107,9 @@ def interpret(report: dict[str, Any]) -> Protection:
         for name, error in servers["fencing"].items()
     ]
     return Protection(
-        [*report["problems"], *devices], servers["running"], servers["unprotected"], servers.get("racks", {})
+        [*report["problems"], *devices],
+        servers["running"],
+        servers["unprotected"],
+        servers.get("racks", {}),
+        report.get("age"),
     )

@@ -57,7 +57,8 @@ async def active_on(hosts: Hosts, design: Design, service: str) -> str:
 
 async def read(hosts: Hosts, design: Design) -> State:
     """The current state. Nodes that don't answer are marked as unreachable and raise no error."""
-    return interpret(await inspect_hosts(hosts, requests(design)), design)
+    brief = {name: each | Request(brief=True) for name, each in requests(design).items()}
+    return interpret(await inspect_hosts(hosts, brief), design)
 
 
 def interpret(answers: Mapping[str, HostState | HostError], design: Design) -> State:

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import time
 from collections.abc import Collection, Iterator, Mapping
 from datetime import UTC, datetime
 from typing import Any
@@ -14,24 +13,40 @@ from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.hosts.turns import in_turns
+from quorate.node.health.conditions import DOWN, Condition
+from quorate.services import front
 
 FULL = 0.85
 ANSWER_TIMEOUT = 10.0
 
 
-async def look(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
-    """The warnings about the hosts that answer."""
-    designs = design.all_hosts
+def request(design: Design, name: str) -> dict[str, list[str]]:
+    """That for one host."""
+    host = design.all_hosts[name]
+    jobs = [purge.SERVICE for each in host.units if each.name == purge.UNIT]
+    return monitoring.reserves(host.files, design.volumes) | {"jobs": jobs}
+
+
+async def ask(hosts: Hosts, design: Design, names: Collection[str]) -> dict[str, Any]:
+    """The answers of these hosts, as far as they give one."""
 
     async def read(name: str) -> Any:
         with contextlib.suppress(HostError, TimeoutError):
             async with asyncio.timeout(ANSWER_TIMEOUT):
-                request = monitoring.reserves(designs[name].files, design.volumes)
-                request["jobs"] = [purge.SERVICE for each in designs[name].units if each.name == purge.UNIT]
-                return await (await hosts.host(name)).python(node.program("inspection/reserves"), request)
+                return await (await hosts.host(name)).python(node.program("inspection/reserves"), request(design, name))
 
-    answers = zip(names, await in_turns(hosts, names, read), strict=True)
-    return list(warnings({name: answer for name, answer in answers if answer}, time.time()))
+    return {name: each for name, each in zip(names, await in_turns(hosts, names, read), strict=True) if each}
+
+
+def outages(design: Design, answers: Mapping[str, Any], now: float) -> Iterator[Condition]:
+    """Replicated volumes that take no more data, and expired certificates of the APIs. Pure."""
+    for name, answer in answers.items():
+        for volume in (each for each in design.volumes if each.mountpoint in answer["exhausted"]):
+            text = f"The volume of {volume.name} has no space or no inodes left on {name}, so writes fail."
+            yield Condition("volume", volume.name, name, DOWN, text)
+        for path in (front.CERTIFICATE, front.PUBLIC_CERTIFICATE):
+            if answer["expiries"].get(path, now) < now:
+                yield Condition("certificate", path, name, DOWN, f"Clients reject {path} on {name}: it has expired.")
 
 
 def warnings(answers: Mapping[str, Any], now: float) -> Iterator[str]:

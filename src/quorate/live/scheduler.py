@@ -1,13 +1,17 @@
 """Predicts the reaction of a running cluster to a failure or a change, with its own scheduler on one of the nodes."""
 
+from __future__ import annotations
+
 from collections.abc import Collection
+from typing import TYPE_CHECKING
 
 from lxml import etree
 
 from quorate.errors import HostError
 from quorate.hosts import Host
-from quorate.proof.scheduler.steps import RecoveryStep, recovery_steps
-from quorate.proof.scheduler.transition import Unusual
+
+if TYPE_CHECKING:
+    from quorate.proof.scheduler.steps import RecoveryStep
 
 SCRIPT = """\
 graph=$(mktemp)
@@ -44,6 +48,10 @@ async def predict_change(host: Host, old: etree._Element, new: etree._Element) -
 
 
 async def _simulate(host: Host, *options: str, cib: bytes = b"") -> tuple[RecoveryStep, ...]:
+    # Here, because `status` would load most of `proof` for nothing.
+    from quorate.proof.scheduler.steps import recovery_steps
+    from quorate.proof.scheduler.transition import Unusual
+
     result = await host.run("sh", "-euc", SCRIPT, "sh", *options, input=cib)
     try:
         return recovery_steps(etree.fromstring(result.stdout.encode()))

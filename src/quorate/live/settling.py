@@ -5,7 +5,6 @@ The callers know the reason for the failures, so these can be cleared: a drill h
 started the cluster.
 """
 
-import asyncio
 import dataclasses
 import time
 from dataclasses import dataclass
@@ -31,17 +30,6 @@ class Settled:
     ready: bool
     failures: tuple[str, ...]
     """Actions that failed and were cleared, each a sentence."""
-
-
-async def read_twice(hosts: Hosts, design: Design) -> State:
-    """The state, read again after a moment if something is missing. A resource that just restarts, or a late answer of
-    a busy node, is no fault.
-    """
-    state = await read(hosts, design)
-    if not faults(design, state):
-        return state
-    await asyncio.sleep(EVERY)
-    return await read(hosts, design)
 
 
 async def settle(hosts: Hosts, design: Design, say: Say, limit: float, *, despite_maintenance: bool = False) -> Settled:

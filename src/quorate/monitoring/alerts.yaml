@@ -49,6 +49,34 @@ groups:
         annotations:
           summary: "No Galera server executes statements."
           runbook_url: docs/alerts.md#quoratedatabasedown
+      # All controllers report each part. One without its links must not raise an alert alone.
+      - alert: QuorateOutage
+        expr: >-
+          min by (cluster, kind, name, host) (quorate_part_outage unless quorate_part_unknown == 1) == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Users aren't served: {{ $labels.kind }} {{ $labels.name }} {{ $labels.host }}"
+          runbook_url: docs/alerts.md#quorateoutage
+      - alert: QuoratePartFailed
+        expr: >-
+          max by (cluster, kind, name, host) (quorate_part_healthy + quorate_part_outage) == 0
+          unless on (cluster, kind, host) (quorate_part_healthy{kind=~"monitor|broker"} and on (cluster, host)
+          label_replace(quorate_member_online * quorate_member_in_service == 0, "host", "$1", "member", "(.*)"))
+        for: 45s
+        labels: {severity: warning}
+        annotations:
+          summary: "A part has failed, or is unknown: {{ $labels.kind }} {{ $labels.name }} {{ $labels.host }}"
+          runbook_url: docs/alerts.md#quoratepartfailed
+      - alert: QuorateStoreFills
+        expr: >-
+          max by (cluster, name) (quorate_store_used_bytes / (quorate_store_used_bytes + quorate_store_available_bytes))
+          > 0.85
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The store {{ $labels.name }} is nearly full."
+          runbook_url: docs/alerts.md#quoratestorefills
       - alert: QuorateComputeNodeFailed
         expr: >-
           max by (cluster) (quorate_compute_problems) > 0

@@ -15,6 +15,9 @@ PANELS = (
     ("Resources complete", "max by (resource) (quorate_resource_complete{%})", "{{resource}}", ""),
     ("Replicas healthy", "quorate_replica_healthy{%} or quorate_galera_healthy{%}", "{{service}} {{node}}", ""),
     ("Fence devices up", "max by (device) (quorate_fence_device_up{%})", "{{device}}", ""),
+    ("Parts healthy", "min by (kind) (max by (kind, name, host) (quorate_part_healthy{%}))", "{{kind}}", ""),
+    ("Free space in stores", "min by (name) (quorate_store_available_bytes{%})", "{{name}}", "bytes"),
+    ("Steps of the canary", "max by (name) (quorate_canary_step_seconds{%})", "{{name}}", "s"),
     ("Age of backups", "time() - (max by (task) (quorate_backup_success_timestamp_seconds{%}) > 0)", "{{task}}", "s"),
     (
         "Validity of certificates",

@@ -63,14 +63,14 @@ class Overview:
 
 async def look(site: Site, hosts: Hosts, last: Overview | None) -> Overview:
     """Reads everything. Predictions stay while no resource moves."""
-    now, state = datetime.now(UTC), await live.read(hosts, site.design)
+    now, found = datetime.now(UTC), await health.look(site, hosts)
+    state = found.state
     failures: Mapping[str, list[Effect]] = {}
     if not live.unmet(site.design, replace(state, failed_actions=())):
         if last and (last.health.state.resources, last.health.state.active) == (state.resources, state.active):
             failures = last.failures
         with contextlib.suppress(HostError):
             failures = failures or await _failures(site, hosts, state)
-    found = await health.look(site, hosts, state)
     return Overview(now, found, await _events(hosts, state), drills(site.folder / "drills"), failures)
 
 

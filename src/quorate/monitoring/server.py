@@ -17,8 +17,9 @@ from jinja2 import Environment, StrictUndefined, Template
 
 from quorate.design.model import Design
 from quorate.errors import QuorateError
-from quorate.monitoring import health, overview
+from quorate.monitoring import overview
 from quorate.monitoring.overview import Overview
+from quorate.node.health.paths import listed
 from quorate.site import Site
 
 EVERY = 3.0
@@ -37,7 +38,7 @@ def page(design: Design, found: Overview | None, problem: str = "") -> str:
         problem=problem,
         age=age,
         old=OLD,
-        healthy=health.healthy(design, found.health.protection if found else None),
+        listed=listed,
     )
 
 

@@ -3,6 +3,7 @@
 agents      resource agents, and fencing
 galera      the start, state and eviction of Galera's members
 evacuation  fences a dead compute node, and starts its servers on others
+health      tests each host's stores, tunnels and uplinks, and moves work away from broken ones
 interrupted ends the work on servers that a failed host has left unfinished
 membership  moves the load balancers' addresses without fencing, and ends connections to a lost node
 backups     backups and their restoration

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from quorate.design.model import Design
 from quorate.errors import HostError, Refused
 from quorate.hosts import Hosts
-from quorate.live.ovn import ALONE, JOINING, MEMBER, of_server, server_hosts, server_status
+from quorate.live.ovn import ALONE, JOINING, MEMBER, server_hosts, server_status
 from quorate.operations import tasks
 from quorate.progress import Say
 from quorate.services import load_balancer
@@ -108,7 +108,7 @@ async def keep(hosts: Hosts, design: Design, found: Copies, node: str, say: Say)
 async def _until_joined(hosts: Hosts, database: ovn.Database, names: tuple[str, ...], first: str) -> None:
     while True:
         statuses = {name: await server_status(hosts, database, name) for name in names}
-        if all(MEMBER in status and not of_server("", "", status) for status in statuses.values()):
+        if all(MEMBER in status and "\nLeader: unknown\n" not in status for status in statuses.values()):
             return
         for name in of_old_cluster(statuses, first):
             await (await hosts.host(name)).run("systemctl", "restart", "--no-block", database.unit)

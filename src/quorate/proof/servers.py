@@ -12,14 +12,16 @@ from quorate.proof.dependencies.tree import Tree
 
 MEMBERSHIP = 2.2
 """Token time-outs until Corosync has a new membership."""
+HANG = 42.0
+"""Seconds until a node that answers pings counts as hung (`quorate.node.evacuation.impaired`)."""
 RESTART = 46.0
 """Seconds from the request until the lab's small server answers (docs/measured.md)."""
 
 
-def downtime(cluster: Cluster) -> float:
-    """The expected seconds for the first servers of a dead node."""
+def downtime(cluster: Cluster, *, hangs: bool = False) -> float:
+    """The expected seconds for the first servers of a dead or hung node."""
     assert cluster.evacuation
-    waits: list[float] = [cluster.evacuation.after.seconds, OVERDUE]
+    waits: list[float] = [cluster.evacuation.after.seconds, HANG if hangs else OVERDUE]
     if cluster.nodes.keys() & cluster.compute_nodes:  # Nova's API fails over first
         waits.append(MEMBERSHIP * cluster.token.total_seconds() + FENCING + OVERDUE)
     return round(max(waits) + FENCING + RESTART)
@@ -47,6 +49,31 @@ def unprotected(cluster: Cluster, survey: str) -> Iterator[tuple[Path, str]]:
     for rack, names in racks(cluster).items():
         if len(names) > most:
             yield path, f"rack {rack} has {len(names)} compute nodes, but at most {most} can be evacuated together"
+
+
+def stranded(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
+    """With `evacuate`, servers also leave a compute node that answers, but has lost its storage or a network, or hangs.
+
+    Such a node isn't dead, so it isn't evacuated. `quorate status` names the fault, but the servers are down until the
+    repair.
+
+    Fix: Write `evacuate_impaired: true` under `compute`, and run `quorate apply`. Such a node may then be fenced.
+    """
+    if cluster.evacuation and not cluster.evacuation.impaired:
+        yield (*PATH, "evacuate"), "servers stay on a compute node that has lost its storage or a network, or hangs"
+
+
+def weak_pools(cluster: Cluster, pools: str) -> Iterator[tuple[Path, str]]:
+    """The cloud's pools in Ceph survive the loss of one of its hosts.
+
+    A pool stops when fewer copies than `min_size` are left, and all servers on it hang. The state folder has the pools
+    from the last `quorate status`.
+
+    Fix: In Ceph, give the pool a `size` above its `min_size`, and a CRUSH rule with the failure domain `host` or
+    higher. Then run `quorate status`.
+    """
+    if pools:
+        yield ("ceph", "pools") if cluster.ceph else ("services", "block-storage"), pools
 
 
 def unfenced(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:

@@ -102,13 +102,17 @@ SITE_RULES: dict[str, tuple[Rule, Check]] = {
         ("backup-unverified", "backup", backup_unverified),
         ("backup-failing", "backup", backup_failing),
         ("servers-unprotected", "servers", servers.unprotected),
+        ("servers-stranded", "servers", servers.stranded),
+        ("pool-not-redundant", "servers", servers.weak_pools),
         ("servers-unfenced", "servers", servers.unfenced),
         ("servers-objective-missed", "servers", servers.too_slow),
     )
 }
 
 
-def findings(file: Loaded, source: str, unverified: str = "", failing: str = "", survey: str = "") -> list[Finding]:
+def findings(
+    file: Loaded, source: str, unverified: str = "", failing: str = "", survey: str = "", pools: str = ""
+) -> list[Finding]:
     """All findings.
 
     Args:
@@ -117,9 +121,15 @@ def findings(file: Loaded, source: str, unverified: str = "", failing: str = "",
         unverified: why no backup is known to be good. Empty if one is, or if nothing is known.
         failing: likewise, why there is no recent backup.
         survey: likewise, the running servers that wouldn't survive their node.
+        pools: likewise, the pools of Ceph that wouldn't survive a host.
     """
     cluster = file.cluster
-    recorded: dict[Check, str] = {backup_unverified: unverified, backup_failing: failing, servers.unprotected: survey}
+    recorded: dict[Check, str] = {
+        backup_unverified: unverified,
+        backup_failing: failing,
+        servers.unprotected: survey,
+        servers.weak_pools: pools,
+    }
     bmcs = (file.origins.get(("nodes", name, "bmc", "ipmi"), "") for name in cluster.nodes)
     is_site = bool(cluster.facility.parts) and not any(origin.startswith(DEFAULT) for origin in bmcs)
     return [

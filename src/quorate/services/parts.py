@@ -368,7 +368,7 @@ class Endpoint:
 
 @dataclass(frozen=True)
 class Account:
-    """A service's own user in Identity, in the project `service`."""
+    """A service's own user in Identity."""
 
     name: str
     secret: str
@@ -379,6 +379,7 @@ class Account:
     project."""
     user_roles: tuple[str, ...] = ()
     """The roles that the service grants to these users."""
+    project: str = "service"
 
 
 @dataclass(frozen=True)

@@ -18,11 +18,13 @@ from quorate.cluster.model import Cluster
 from quorate.credentials import authority, derived, internal
 from quorate.credentials.authority import Authority, Settled
 from quorate.credentials.secrets import Secrets
-from quorate.design import secret_names, work_out
+from quorate.design import health, secret_names, work_out
 from quorate.design.model import Design
+from quorate.design.pacemaker import AUTHKEY
 from quorate.errors import InputError
 from quorate.hosts import Endpoint, Hosts
 from quorate.lab import Lab
+from quorate.node.health.exchange import key_of
 from quorate.services.blocks import backup_schedule
 from quorate.services.identity import ADMIN_SECRET
 from quorate.site import own_files
@@ -128,6 +130,9 @@ class Site:
 
     def secret(self, name: str) -> bytes:
         """The value of a `Secret` in a generated file: a secret or a certificate. Raises InputError, Refused."""
+        if name.startswith(health.SECRET):  # derived, so that the state folders of all releases have it
+            key, host = key_of(health.SECRET, self.secrets.read(AUTHKEY).hex()), name.partition("@")[2]
+            return (key_of(host, key) if host else key).encode()
         if name.startswith(internal.SSH):
             return internal.ssh_key(self.internal_authority, name)
         if name.startswith(internal.PREFIX):

@@ -19,8 +19,11 @@ NODES = '{"cmp[1-9]": {bmc: {ipmi: "10.29.0.10[1-9]"}}}'
 CONTROLLERS = b'{"ctl[1-3]": {bmc: {ipmi: "10.29.0.1[1-3]"}}}'
 
 
-def text(keys="evacuate: true", nodes=NODES):
-    return PLAIN.replace("evacuate: true", keys).replace("[cmp1, cmp2]", nodes).encode()
+BOTH = "evacuate: true, evacuate_impaired: true"
+
+
+def text(keys=BOTH, nodes=NODES):
+    return PLAIN.replace(BOTH, keys).replace("[cmp1, cmp2]", nodes).encode()
 
 
 def test_controllers_get_the_devices_and_pacemaker_does_not():
@@ -63,7 +66,7 @@ def test_a_twin_logs_in_to_no_bmc_of_the_site():
     ("file", "codes"),
     [
         (PLAIN.encode(), ""),
-        (text("evacuate: true, disks: local"), "unprotected"),
+        (text("evacuate: true, disks: local"), "unprotected stranded"),
         (text() + b"  servers: {downtime: 20s}", "objective-missed"),
         (text(nodes='{"cmp[1-4]": {rack: r1}}') + b"facility: {racks: {r1: {}}}", "unprotected unfenced"),
     ],

@@ -11,6 +11,7 @@ from tests.unit.live import test_reading
 from quorate.cluster.loading import load
 from quorate.design import monitoring, work_out
 from quorate.monitoring import prometheus
+from quorate.node.health.conditions import Condition
 from quorate.node.units import exporter
 
 pytestmark = pytest.mark.needs("promtool")
@@ -35,7 +36,7 @@ def scraped(recording):
     return series
 
 
-def of(name, node="ctl1", **labels):
+def of(name, node="ctl1", /, **labels):
     return (
         name
         + "{"
@@ -93,6 +94,16 @@ def reported(problems=(), **unprotected):
     return {of(f"quorate_{name}"): value for name, _, value in exporter._servers(report)}
 
 
+def part(*states, kind="store"):
+    """As each controller sees it."""
+    return {
+        of(f"quorate_{metric}", f"ctl{number}", **labels): int(value)
+        for number, state in enumerate(states, 1)
+        for metric, labels, value in exporter.of_parts([Condition(kind, "volumes", "ctl3", state)])
+    }
+
+
+LOST = {of("quorate_member_online", member="ctl3"): 0, of("quorate_member_in_service", member="ctl3"): 1}
 USED, AVAILABLE = of("quorate_filesystem_used_bytes"), of("quorate_filesystem_available_bytes")
 
 
@@ -113,6 +124,12 @@ USED, AVAILABLE = of("quorate_filesystem_used_bytes"), of("quorate_filesystem_av
         ({of("quorate_backup_interval_seconds"): 3600, **BACKUP}, ""),
         ({of("quorate_certificate_expiry_timestamp_seconds"): 29 * 86400}, "CertificateExpires"),
         ({of("quorate_certificate_expiry_timestamp_seconds"): 31 * 86400}, ""),
+        (part("down", "down", "unknown"), "Outage"),
+        (part("down", "healthy", "healthy"), ""),
+        (part("degraded", "degraded"), "PartFailed"),
+        (part("unknown", "unknown", kind="monitor"), "PartFailed"),
+        (part("unknown", "unknown", kind="monitor") | LOST, "NodeLost"),
+        ({of("quorate_store_used_bytes"): 90, of("quorate_store_available_bytes"): 10}, "StoreFills"),
         (reported(["cmp1 is silent"]), "ComputeNodeFailed"),
         ({of("quorate_hypervisor_up"): 0}, "HypervisorSilent"),
         (reported(a="no room"), "ServersUnprotected"),

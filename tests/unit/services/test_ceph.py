@@ -16,7 +16,7 @@ from quorate.site import Site
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
 TEXT = (EXAMPLES / "cloud-ceph.yaml").read_text()
-MONITORS = "[10.20.0.201, 10.20.0.202, 10.20.0.203]"
+MONITORS = "[10.22.0.201, 10.22.0.202, 10.22.0.203]"
 
 
 def cluster(old: str = "", new: str = ""):
@@ -75,7 +75,7 @@ def test_only_a_cloud_on_ceph_gets_containers_by_default(tmp_path: Path) -> None
     with pytest.raises(InputError, match="DRBD needs a kernel"):
         choose_nodes(site((EXAMPLES / "cloud.yaml").read_text()), Nodes.CONTAINERS)
     with pytest.raises(InputError, match="on no network"):
-        spec_of(site(TEXT.replace("10.20.0.201", "10.99.0.1")))
+        spec_of(site(TEXT.replace("10.22.0.201", "10.99.0.1")))
 
 
 def test_a_large_mtu_applies_to_its_network_and_not_to_tunnels() -> None:

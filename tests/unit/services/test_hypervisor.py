@@ -52,12 +52,14 @@ def command(unit: str) -> str:
     return str(found)
 
 
-def test_compute_nodes_change_only_the_firewall_of_controllers(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_compute_nodes_change_only_the_firewall_and_the_monitor_of_controllers(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(import_module("quorate.design.health"), "_of_controllers", lambda *_: {})
     monkeypatch.setattr(import_module("quorate.design.firewall"), "_allowed", lambda _listener, _cluster: ())
     with_them, without = work_out(cluster()), work_out(WITHOUT)
     assert list(with_them.compute_hosts) == ["cmp1", "cmp2"]
     assert replace(with_them, compute_hosts={}) == without
     new = ["console", "hypervisor-cmp1", "hypervisor-cmp2", "ssh-host", "ssh-host.pub", "ssh-client", "ssh-client.pub"]
+    new += ["health-key@cmp1", "health-key@cmp2"]
     assert {*secret_names(cluster())} ^ {*secret_names(WITHOUT)} == {f"internal-{name}" for name in new}
 
 

@@ -26,6 +26,16 @@ class Probing:
         self._config, self._process = config, process
         self._reader = Reader(Path(config.output))
         self._recent: list[Write] = []
+        self._served = time.time()
+
+    def last_served(self) -> float:
+        """When an operation has last succeeded."""
+        self._read()
+        return self._served
+
+    def _read(self) -> None:
+        self._recent += (new := self._reader.more())
+        self._served = max([self._served, *(each.ended for each in new if each.served)])
 
     async def steady(self, seconds: float, since: float, timeout: float) -> bool:
         """Waits until every operation has been served for `seconds`, counted from `since` at the earliest.
@@ -45,7 +55,8 @@ class Probing:
                     todo=f"{self.service}.log in the same folder has its error messages",
                 )
             now = time.time()
-            self._recent = [w for w in (*self._recent, *self._reader.more()) if w.ended > now - seconds - 1]
+            self._read()
+            self._recent = [w for w in self._recent if w.ended > now - seconds - 1]
             if now > since + seconds and outage.steady(self._recent, now, seconds, self._config.rate, since):
                 return True
             if time.monotonic() > deadline:

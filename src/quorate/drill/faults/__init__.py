@@ -14,6 +14,7 @@ netem               packets are lost, late, duplicated or corrupted
 duplicate_address   another host uses a service's address
 storage             full file systems and faulty disks
 cloud               gateways fail, and the path of servers to their volumes
+paths               one link is dead, a system hangs, or Ceph is frozen
 clock               wrong clocks
 fencing             BMCs fail together with their nodes
 domains             parts of the facility fail
@@ -42,6 +43,7 @@ from quorate.drill.faults import (
     network,
     node,
     overlap,
+    paths,
     planned,
     power,
     processes,
@@ -78,7 +80,7 @@ FAMILIES: Mapping[str, tuple[Fault, ...]] = {
     "node": (*power.FAULTS, *node.FAULTS),
     "network": (*network.FAULTS, *netem.FAULTS, STRANGER),
     "storage": storage.FAULTS,
-    "cloud": cloud.FAULTS,
+    "cloud": (*cloud.FAULTS, *paths.FAULTS),
     "time": clock.FAULTS,
     "fencing": fencing.FAULTS,
     "facility": (DOMAIN_LOSS, ALL_HOSTS_LOST),

@@ -40,6 +40,7 @@ FAULTS = (
         targets_service=True,
         lasts=1.0,
         visible_to_clients=True,
+        hidden_from_status=True,
         objectives_apply=False,
         default_targets=(),
     ),

@@ -21,7 +21,8 @@ done
 """Makes a chassis the first gateway of all its routers, and waits until all hosts know that."""
 
 
-async def _move_routers(tools: Tools, target: Target) -> None:
+async def move_routers(tools: Tools, target: Target) -> None:
+    """Makes the target the active gateway."""
     assert tools.commands
     chassis = target.wiring.gateways[target.nodes[0]]
     await tools.commands.run(target.wiring.ovn, "sh", "-c", PREFER, "sh", chassis)
@@ -57,7 +58,7 @@ GATEWAY_LOSS = Fault(
     name="gateway-loss",
     needs=("power", "commands"),
     description="power cut of {target}, a compute node that was made the active gateway of all routers",
-    prepare=_move_routers,
+    prepare=move_routers,
     inject=POWER_LOSS.inject,
     heal=POWER_LOSS.heal,
     lasts=DURATION,

@@ -38,6 +38,7 @@ ALL_HOSTS_LOST = Fault(
     cuts_power=True,
     objectives_apply=False,
     total_loss=True,
+    hidden_from_status=True,  # the new cluster is healthy before it has the data
     unprobed=(messaging.NAME, block_storage.NAME),
     default_targets=(),
 )

@@ -28,5 +28,6 @@ STRANGER = Fault(
     service_needs="address",
     lasts=DURATION,
     visible_to_clients=True,
+    hidden_from_status=True,
     default_targets=("active:*",),
 )

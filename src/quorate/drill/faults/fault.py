@@ -80,6 +80,14 @@ class Machine(Protocol):
         """Resumes a frozen machine. Does nothing if it runs or is off."""
         ...
 
+    async def hang(self, node: str) -> None:
+        """Stops its processes, but not its kernel. `thaw` resumes them."""
+        ...
+
+    async def suspend_ceph(self, *, suspended: bool) -> None:
+        """Stops or resumes the processes of Ceph."""
+        ...
+
 
 @dataclass(frozen=True)
 class Cut:
@@ -105,6 +113,10 @@ class Network(Protocol):
 
     async def mend(self) -> None:
         """Forwards all frames again."""
+        ...
+
+    async def connect(self, node: str, network: str, *, connected: bool, carrier: bool) -> None:
+        """Connects or cuts one link."""
         ...
 
     async def impersonate(self, address: str) -> None:
@@ -228,6 +240,8 @@ class Tools:
     """The site is a lab, where every fault is allowed."""
     in_containers: bool = False
     """The nodes are containers, which share the kernel of this machine."""
+    status: Callable[[], Awaitable[Sequence[str]]] | None = None
+    """Gives the faults that `quorate status` reports."""
 
     @property
     def node_kind(self) -> str:
@@ -351,6 +365,12 @@ class Fault:
     """The work that it interrupts (`overlap.WORK`)."""
     one_out: bool = False
     """A node of the database is in standby before it."""
+    targets_link: bool = False
+    """The target is one link of a host."""
+    needs_containers: bool = False
+    """The lab can do it only to a container."""
+    hidden_from_status: bool = False
+    """No part of the cluster fails, so `quorate status` may say "Healthy" during its outage."""
 
     @property
     def overlaps(self) -> bool:

@@ -7,6 +7,7 @@ NODE:SERVICE, NODE:UNIT        a service, or a systemd unit of the design: `ctl2
 COMPUTE-NODE:UNIT              a systemd unit of a compute node: `cmp1:nova-compute.service`
 gateway                        a compute node that is a gateway (`drill.run.compute_nodes`)
 server                         the compute node of the first server
+HOST:NETWORK                   a link; HOST may be `server` or `gateway` (`drill.run.paths`)
 dc                             Pacemaker's designated controller
 one, minority, half, majority  that many nodes, those with most active services first
 
@@ -43,6 +44,8 @@ class Aim:
     role: str | None
     service: str | None
     """The name of a service or unit."""
+    network: str = ""
+    """That of a link."""
 
 
 @dataclass(frozen=True)
@@ -73,9 +76,11 @@ class Target:
     """The folder of the keys that encrypt tokens."""
     wiring: Wiring = NO_WIRING
     """The connections between all nodes."""
+    network: str = ""
+    """That of a link."""
 
     def __str__(self) -> str:
-        return " and ".join(self.parts or self.nodes)
+        return " and ".join(self.parts or self.nodes) + (self.network and f":{self.network}")
 
 
 def parse(text: str, design: Design) -> Aim:
@@ -117,7 +122,7 @@ def resolve(aim: Aim, design: Design, state: State) -> Target:
     if aim.role in SHARES:
         return Target(_share(aim.role, design, state), None, ())
     if aim.service is None:
-        return Target(aim.nodes, None, ())
+        return Target(aim.nodes, None, (), network=aim.network)
     running = {unit: state.started(resource) for unit, resource in single_units(design).items()}
     service = design.services.get(aim.service)
     if aim.role is None:

@@ -14,6 +14,7 @@ from quorate.drill.audit.audit import Injection
 from quorate.drill.clients import holders, outage
 from quorate.drill.clients.probe import ProbeContext
 from quorate.drill.clients.record import Record
+from quorate.drill.faults.paths import CEPH_FREEZE
 from quorate.drill.judgement.durability import NO_DATA
 from quorate.drill.judgement.verdict import Promise, ServiceResult
 from quorate.drill.prediction import expectation
@@ -28,6 +29,8 @@ from quorate.services.parts import Primitive
 
 SERVER_DOWNTIME = 5.0
 """The first server's objective in seconds. For a fault on its own node, that of the network or of servers applies."""
+LINK_DOWNTIME = 15.0
+"""The same for a dead link that it needn't leave. A silent uplink takes longer to notice than a dead gateway."""
 
 
 def addresses(design: Design) -> Mapping[str, ServiceDesign]:
@@ -118,12 +121,13 @@ def result(
     if drill.server and name == first.ROW:
         nodes = [drill.server.host] * 2
         if drill.fault.objectives_apply and expectation.has_objective(name, injection, None):
-            is_hit = drill.server.host in injection.target.nodes
+            is_hit = drill.server.host in injection.target.nodes or drill.fault is CEPH_FREEZE
             downtime = (
                 expectation.allowed_downtime(drill, SERVERS if drill.fault.evacuates else network.NAME)
                 if is_hit
                 else SERVER_DOWNTIME
             )
+            downtime = LINK_DOWNTIME if injection.target.network and not drill.fault.evacuates else downtime
     return ServiceResult(
         service=name,
         what=probe.what,

@@ -11,6 +11,8 @@ diagnostics   journals, scheduler inputs and versions, collected after a failed 
 saved         `drill.json` and the cluster file, with which a drill can be repeated
 evacuation    faults that move the first server to another node
 compute_nodes faults that take down compute nodes
+paths         faults that leave their hosts alive, such as one dead link
+status        whether `quorate status` reports the fault
 programs      programs that systemd restarts without Pacemaker
 new_servers   servers that are requested during the fault
 overlap       work that the fault interrupts, and a node that is out before it

@@ -16,7 +16,7 @@ from quorate.drill.faults import Fencing
 from quorate.drill.prediction.expectation import majority_remains
 from quorate.drill.prediction.forecast import Fate, Snapshot
 from quorate.drill.prediction.recovery import may_be_unnoticed
-from quorate.drill.run import compute_nodes, detection, evacuation, guard, new_servers, overlap, programs
+from quorate.drill.run import compute_nodes, detection, evacuation, guard, new_servers, overlap, programs, status
 from quorate.drill.run.lasting import observe
 from quorate.drill.run.preparation import PreparedDrill
 from quorate.errors import QuorateError
@@ -92,6 +92,7 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
         new_servers.prepared(drill, prepared.folder, progress) as servers,
         _load(prepared, progress) as load,
         _guardrails(prepared),
+        status.watched(drill, target, load.probings) as watch,
         overlap.prepared(drill, target, prepared.state, prepared.folder, progress) as work,
     ):
         if drill.tools.commands:
@@ -105,6 +106,7 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
             with progress.phase(fault.description.format(target=target, service=target.service)):
                 injected = time.time()
                 await fault.inject(drill.tools, target)
+                watch.begin()
                 powerless = dict.fromkeys(_powerless(prepared), time.time())
             await work.bring_back(lost)
             snapshot: Snapshot | None = None
@@ -151,6 +153,7 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
                     say(f"{problems[-1]}; healing {fault.name}")
                     await fault.heal(drill.tools, target)
                     await settle(drill.hosts, drill.design, say, limit)
+                await watch.await_health(say)
             if settled.ready:
                 problems.extend(await work.verify())
         finally:
@@ -168,6 +171,7 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
             healed=healed,
             ready=ready,
         )
+        problems += watch.problems
         records = await load.stop()
         problems += [*await servers.await_builds(), *await servers.delete()]
         return Measurement(injection, records, snapshot, settled.failures, tuple(problems))

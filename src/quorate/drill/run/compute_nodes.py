@@ -8,6 +8,7 @@ from quorate.drill.faults import Fault, cloud, processes
 from quorate.drill.faults.targets import GATEWAY, SERVER, Aim, Target
 from quorate.drill.prediction.expectation import lost_nodes, majority_remains
 from quorate.drill.prediction.forecast import Forecast
+from quorate.drill.run import paths
 from quorate.drill.spec import Drill
 from quorate.errors import InputError, Refused
 from quorate.hosts.waiting import until
@@ -25,6 +26,8 @@ def is_possible(fault: Fault, drill: Drill) -> bool:
     """Whether the drill's cloud has what the fault needs."""
     if not fault.needs_server:
         return True
+    if paths.is_own(fault):
+        return not paths.lacking(fault, drill)
     if drill.server is None:
         return False
     return bool(spare_gateways(drill)) if fault is cloud.GATEWAY_LOSS else drill.server.has_volume
@@ -90,6 +93,8 @@ def aimed(drill: Drill, aim: Aim) -> Aim:
 
 def lost(drill: Drill, target: Target, forecast: Forecast | None) -> list[str]:
     """The compute nodes that lose their power or a link."""
+    if target.network:
+        return []
     names = target.nodes if drill.fault is cloud.GATEWAY_LOSS else ()
     if majority_remains(drill, controllers := lost_nodes(drill, target, forecast)):
         names = (*names, *controllers)

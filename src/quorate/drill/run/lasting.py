@@ -38,9 +38,10 @@ async def observe(
         await until(partial(_fenced, drill, forecast, injected), min(FENCING_LIMIT, drill.patience), every=1)
         await asyncio.sleep(max(0.0, injected + DURATION - time.time()))
         state = await live.read(drill.hosts, drill.design)
+        fencible = drill.design.all_hosts if drill.fault.targets_link else drill.design.hosts
         return Snapshot(
             lost=tuple(name for name, node in state.nodes.items() if not node.online),
-            fenced=tuple(fencing.requests_since(drill.bmcs, list(drill.design.hosts), injected)),
+            fenced=tuple(fencing.requests_since(drill.bmcs, list(fencible), injected)),
             serving=dict(state.active),
             healed=time.time(),
         )

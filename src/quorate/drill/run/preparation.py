@@ -13,6 +13,7 @@ from quorate import live
 from quorate.cluster.evacuation import SERVERS
 from quorate.drill.clients.probe import Probe, ProbeContext
 from quorate.drill.faults import targets
+from quorate.drill.faults.paths import SYSTEM_HANG
 from quorate.drill.faults.targets import Aim, Target
 from quorate.drill.faults.wiring import wiring
 from quorate.drill.judgement import addresses
@@ -21,7 +22,7 @@ from quorate.drill.prediction.forecast import Forecast, parts_of, predict
 from quorate.drill.prediction.recovery import RecoveryPlan, Takes
 from quorate.drill.probes.address import Address
 from quorate.drill.probes.by_service import PROBES
-from quorate.drill.run import compute_nodes, detection, evacuation, guard, overlap, saved
+from quorate.drill.run import compute_nodes, detection, evacuation, guard, overlap, paths, saved
 from quorate.drill.server.first import ROW
 from quorate.drill.spec import Drill, active_host, new_folder
 from quorate.errors import HostError, InputError, Refused
@@ -29,6 +30,7 @@ from quorate.live.state import State
 from quorate.progress import Progress, Say
 from quorate.proof import servers
 from quorate.proof.dependencies.damage import machine_graph
+from quorate.proof.dependencies.server_paths import Paths
 from quorate.reconcile import audit
 
 READY_LIMIT = 10.0
@@ -89,7 +91,9 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
     parts = parts_of(drill.on, machine_graph(drill.design, drill.cluster)) if drill.fault.targets_parts else ()
     with progress.phase("Checking that the cluster is ready") as say:
         state = await _require_ready(drill, say)
-    if not parts:
+    if aim.network:
+        drill = paths.with_move(drill, aim)
+    elif not parts:
         drill = compute_nodes.with_evacuation(drill, targets.resolve(aim, drill.design, state).nodes)
     target, forecast = _resolve(drill, aim, parts, state)
     drill.fault.check(target, drill.tools)
@@ -124,6 +128,8 @@ async def prepare(drill: Drill, progress: Progress) -> PreparedDrill:
 
 def parse_target(drill: Drill) -> Aim:
     """The target as typed. Parts of the facility are resolved by `forecast.parts_of`. Raises InputError."""
+    if paths.is_own(drill.fault):
+        return paths.aimed(drill)
     if drill.fault.targets_parts:
         return compute_nodes.aimed(drill, Aim(drill.on, (), None, None))
     aim = compute_nodes.aimed(drill, targets.parse(drill.on, drill.design))
@@ -151,9 +157,8 @@ def _resolve(drill: Drill, aim: Aim, parts: tuple[str, ...], state: State) -> tu
         target = Target(forecast.lost, None, (), parts=parts)
     else:
         target = targets.resolve(aim, drill.design, state)
-        forecast = (evacuation.forecast if drill.fault.evacuates else expectation.forecast_of_nodes)(
-            drill, target, state
-        )
+        of_nodes = evacuation.forecast if drill.fault.evacuates else expectation.forecast_of_nodes
+        forecast = (paths.forecast if aim.network else of_nodes)(drill, target, state)
     return dataclasses.replace(target, wiring=wiring(drill.cluster, drill.design)), forecast
 
 
@@ -161,7 +166,10 @@ async def _predict_recovery(
     drill: Drill, target: Target, forecast: Forecast | None, state: State, progress: Progress
 ) -> RecoveryPlan | None:
     if drill.fault.evacuates:
-        takes = Takes(servers.downtime(drill.cluster), expectation.allowed_downtime(drill, SERVERS))
+        seconds = servers.downtime(drill.cluster, hangs=drill.fault is SYSTEM_HANG)
+        if target.network:
+            seconds = Paths(drill.cluster).seconds(paths.outcome(drill, target))
+        takes = Takes(seconds, expectation.allowed_downtime(drill, SERVERS))
         return RecoveryPlan((), {ROW: takes})
     if forecast is None and drill.fault.failed_operation is None:
         return None

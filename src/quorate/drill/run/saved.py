@@ -89,6 +89,8 @@ def write_cluster(folder: Path, cluster: Cluster) -> None:
 
 def pinned(target: Target) -> str:
     """The value of `--on` for the same nodes."""
+    if target.network:
+        return str(target)
     if target.parts:
         return ",".join(target.parts)
     return f"{target.nodes[0]}:{target.service}" if target.service else ",".join(target.nodes)

@@ -11,7 +11,7 @@ from quorate.drill.faults import Fault, processes, targets
 from quorate.drill.faults.targets import SERVER
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.report.model import Result
-from quorate.drill.run import compute_nodes, programs, runner
+from quorate.drill.run import compute_nodes, paths, programs, runner
 from quorate.drill.spec import Drill, DrillStopped, Interrupted, new_folder
 from quorate.errors import HostError, LabError, QuorateError, Refused
 from quorate.live.settling import settle
@@ -68,6 +68,8 @@ def _usual(fault: Fault, drill: Drill) -> Iterator[str]:
     if drill.server and fault in (processes.KILL, processes.FREEZE):
         yield from programs.of_cloud(drill)
         return
+    if fault.targets_link:
+        yield from paths.links(drill)
     for usual in fault.default_targets:
         for service in _services(fault, drill) if "*" in usual else ("",):
             yield usual.replace("*", service)

@@ -57,6 +57,7 @@ CUT_OFF = 4
 STOPPED = "its main process is suspended"
 BEFORE_STOP = f"/usr/lib/quorate/before-stop/{os.environ.get('OCF_RESOURCE_INSTANCE')}"
 LEAVING = f"/run/quorate-leaving-{os.environ.get('OCF_RESOURCE_INSTANCE')}"
+WITHOUT_STORE = f"/run/quorate-health/lost-{os.environ.get('OCF_RESOURCE_INSTANCE')}"
 
 
 class Silent(Exception):
@@ -280,7 +281,9 @@ def silent_dependencies() -> list[str]:
 
 
 def lost_dependencies() -> list[str]:
-    """The dependencies that stay silent for `CUT_OFF` seconds."""
+    """The dependencies that stay silent for `CUT_OFF` seconds, or the store that the health monitor has lost."""
+    if os.path.exists(WITHOUT_STORE):
+        return ["its store"]
     deadline = time.monotonic() + CUT_OFF
     while (silent := silent_dependencies()) and time.monotonic() < deadline:
         time.sleep(0.2)

@@ -10,8 +10,6 @@ import os
 import sys
 import threading
 import time
-import traceback
-from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
@@ -20,8 +18,11 @@ from quorate.node.evacuation.nova import Nova, Record
 from quorate.node.evacuation.recovery import Recovery
 from quorate.node.evacuation.stages import OVERDUE
 from quorate.node.evacuation.survey import survey
+from quorate.node.health import conditions
+from quorate.node.shared.addresses import has_address
 from quorate.node.shared.errors import Failed
 from quorate.node.shared.pings import Pings
+from quorate.node.shared.threads import for_ever
 
 BUSY, TICK, MOVING, UNHEALTHY, IDLE = 0.1, 0.5, 2, 5, 30
 """Seconds between two rounds."""
@@ -29,12 +30,6 @@ SURVEY_PAUSE, SURVEY_FACTOR = 60, 10
 """The pause after a survey: at least these seconds, and this multiple of its duration."""
 RECOUNT = ".recount"
 """A file with this suffix beside the report ends that pause. It is removed when the report has no older survey."""
-
-
-def has_address(address: str) -> bool:
-    """Whether it is one of this host. Binding proves nothing with `ip_nonlocal_bind`."""
-    with open("/proc/net/fib_trie", encoding="ascii") as file:
-        return f"|-- {address} /32 host LOCAL" in " ".join(file.read().split())
 
 
 class Daemon:
@@ -45,6 +40,7 @@ class Daemon:
         self.pings = Pings(settings["addresses"])
         self._pool = ThreadPoolExecutor(1 + len(settings["devices"]))
         self._survey: dict[str, Any] | None = None
+        self._surveyed = 0.0
         self._changed = threading.Event()
         self._is_busy = False
 
@@ -52,26 +48,26 @@ class Daemon:
         """Acts while this controller is the active one."""
         recovery = Recovery(self._settings, Nova(self._settings, self._password), self.pings, self._switch)
         problems: list[str] = []
-        after, due = self._settings["after"], 0.0
+        after, due, impaired = self._settings["after"], 0.0, set[tuple[str, bool]]()
         while has_address(self._settings["address"]):
             is_suspect = any(0 <= each - after <= OVERDUE for each in self.pings.missed.values())
-            if time.monotonic() > due or (is_suspect and not recovery.is_moving):
-                before = problems
+            known, impaired = impaired, recovery.impaired.update(conditions.read())
+            if time.monotonic() > due or (is_suspect and not recovery.is_moving) or impaired - known:
+                before, usable = problems, recovery.usable
                 try:
                     problems = recovery.round()
                 except Failed as error:
                     problems = [f"No server can be evacuated: {error}"]
                 sys.stderr.writelines(f"{each}\n" for each in problems if each not in before)
                 self._is_busy = recovery.is_busy or recovery.is_moving
-                pause = MOVING if recovery.is_moving else UNHEALTHY if problems else IDLE
+                pause = MOVING if recovery.is_moving else UNHEALTHY if problems or impaired else IDLE
                 due = time.monotonic() + (0 if recovery.is_busy else pause)
-                if bool(before) != bool(problems):
+                if bool(before) != bool(problems) or usable != recovery.usable:
                     self._drop_survey()
             if is_asked := os.path.exists(self._report + RECOUNT):
                 self._drop_survey()
-            with open(f"{self._report}.new", "w", encoding="utf-8") as file:
-                json.dump({"problems": problems, "servers": self._survey}, file)
-            os.replace(file.name, self._report)
+            age = int(time.monotonic() - self._surveyed)
+            conditions.write(self._report, {"problems": problems, "servers": self._survey, "age": age})
             if is_asked:
                 os.unlink(self._report + RECOUNT)
             time.sleep(BUSY if recovery.is_busy else TICK)
@@ -92,7 +88,7 @@ class Daemon:
                 self._survey = None
                 print(f"The protected servers can't be counted: {error}", file=sys.stderr)
             else:
-                self._survey = None if self._changed.is_set() else found
+                self._survey, self._surveyed = None if self._changed.is_set() else found, began
                 self._changed.wait(max(SURVEY_PAUSE, SURVEY_FACTOR * (time.monotonic() - began)))
 
     def _drop_survey(self) -> None:
@@ -106,16 +102,6 @@ class Daemon:
 
     def _test(self, name: str) -> str:
         return next(filter(None, (power.call(each, "status") for each in self._settings["devices"][name])), "")
-
-
-def for_ever(work: Callable[[], None]) -> None:
-    """Repeats it. An exception ends the program, because the other threads would continue with old results."""
-    try:
-        while True:
-            work()
-    finally:
-        traceback.print_exc()
-        os._exit(1)
 
 
 def main(settings: str, password: str, report: str) -> None:

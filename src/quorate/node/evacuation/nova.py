@@ -4,7 +4,7 @@ expired token repeats one.
 
 import time
 import urllib.parse
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from datetime import UTC, datetime
 from http import HTTPStatus
 from typing import Any
@@ -13,7 +13,9 @@ from quorate.node.evacuation import stages
 from quorate.node.interrupted import outcome
 from quorate.node.shared.cloud import Cloud, Rejected
 
-PATHS = {"compute": "/v2.1", "block-storage": "/v3", "placement": ""}
+PATHS = {"compute": "/v2.1", "block-storage": "/v3", "network": "/v2.0", "placement": ""}
+IMPAIRED = "quorate: impaired"
+"""The reason for which `impaired` disables a node. It is no stage: the node and its servers still run."""
 FOR_SURVEYS = "2.96"
 """Nova's first version with the zone that a server has requested. It would leave evacuated servers stopped."""
 VOLUMES = "os-extended-volumes:volumes_attached"
@@ -31,7 +33,8 @@ def age(moment: str | None) -> float:
 
 def is_left_alone(service: Record) -> bool:
     """Whether an operator has disabled the node. nova-compute disables itself without libvirt."""
-    return service["status"] != "enabled" and not (service["disabled_reason"] or "").startswith(("AUTO", *stages.ALL))
+    reason = service["disabled_reason"] or ""
+    return service["status"] != "enabled" and not reason.startswith(("AUTO", IMPAIRED, *stages.ALL))
 
 
 class Nova:
@@ -83,6 +86,14 @@ class Nova:
             for status in (*outcome.TRANSFERRING, outcome.INTERRUPTED)
             for each in self._list("os-migrations", host=host, status=status)["migrations"]
         )
+
+    def attached(self, host: str, physical: Container[str | None]) -> set[str]:
+        """The servers of a host with a port on one of these provider networks. None stands for the tunnels."""
+        key, own = "provider:physical_network", urllib.parse.urlencode({"binding:host_id": host})
+        networks = self._ask("GET", f"networks?fields=id&fields={key}", service="network")["networks"]
+        wanted = {each["id"] for each in networks if each.get(key, "") in physical}
+        ports = self._ask("GET", f"ports?{own}&fields=device_id&fields=network_id", service="network")["ports"]
+        return {each["device_id"] for each in ports if each["network_id"] in wanted}
 
     def hypervisors(self) -> dict[str, str]:
         """The hosts, by their UUIDs in Placement."""

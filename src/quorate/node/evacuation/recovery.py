@@ -18,15 +18,14 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import Future
 
 from quorate.node.evacuation import servers, stages
+from quorate.node.evacuation.impaired import FENCE, Impaired
 from quorate.node.evacuation.nova import HOST, Nova, Record, age, is_left_alone
-from quorate.node.evacuation.servers import Server
+from quorate.node.evacuation.servers import TOGETHER, Server
 from quorate.node.shared.errors import Failed
 from quorate.node.shared.pings import Pings
 
-TOGETHER = 300
-"""Nodes that fall silent within so many seconds may have a common cause."""
 CALM = 60
-"""Seconds without fencing after such a silence. Its nodes don't all return at once."""
+"""Seconds without fencing after many nodes have been silent together. They don't all return at once."""
 AT_ONCE = 4
 """Evacuations from one node."""
 PAUSE = 20
@@ -47,8 +46,16 @@ class Recovery:
         self._calm_until = 0.0
         self._usable_since: dict[str, float] = {}
         """The nodes that can take servers."""
+        self.impaired = Impaired(settings, nova)
+        self._fenced_alive: set[str] = set()
+        """The pings of these nodes are from before their fencing."""
         self.is_busy = self.is_moving = False
         """Whether the next round should follow at once, and whether evacuations are under way."""
+
+    @property
+    def usable(self) -> set[str]:
+        """The nodes that could take servers in the last round."""
+        return {*self._usable_since}
 
     def round(self) -> list[str]:
         """Takes the next step for each node. Returns a sentence about each that isn't healthy. Raises Failed."""
@@ -72,20 +79,35 @@ class Recovery:
         is_alive, is_dead = self._pings.answers(name), self._pings.missed[name] >= self._settings["after"]
         if stage != stages.RETURNING:
             self._returned.pop(name, None)
+        if stage not in (stages.FENCING, stages.FENCED):
+            self._fenced_alive.discard(name)
         if stage == stages.FENCING:
             if is_dead or name in self._switching:
                 return self._fence(name, service)
+            if self.impaired.causes(name, service):
+                self._fenced_alive.add(name)
+                return self._fence(name, service)
             return self._enter(service, stages.RETURNING) if is_alive else "is silent."
         if stage in stages.STOPPED:
+            if name in self._fenced_alive:
+                is_dead, is_alive = True, False
             return self._evacuate(name, service, watched, is_dead=is_dead, is_alive=is_alive)
         if is_dead and age(updated) > stages.OVERDUE:
             obstacle = self._why_not_fence(name, watched)
             return f"is silent, but isn't fenced: {obstacle}" if obstacle else self._enter(service, stages.FENCING)
         if stage != stages.RETURNING:
-            return ""
+            return "" if is_dead else self._relieve(name, service, watched)
+        if self.impaired.has_fault(name):  # so the same fault never fences it twice
+            return "has returned. It is enabled when its stores and networks work."
         if self._returned.setdefault(name, updated) != updated and is_alive:
             return self._enable(name, service)
         return "has returned. It is enabled when nova-compute runs."
+
+    def _relieve(self, name: str, service: Record, watched: Mapping[str, Record]) -> str:
+        if not (causes := self.impaired.causes(name, service)):
+            return self.impaired.release(name, watched)
+        result = self.impaired.step(name, causes, watched, self._servers(name))
+        return self._enter(service, stages.FENCING) if result == FENCE else result
 
     def _why_not_fence(self, name: str, watched: Mapping[str, Record]) -> str:
         missed, force = self._pings.missed, f"To fence it: {stages.SET.format(stages.FENCING, name)}"

@@ -14,6 +14,8 @@ LOCAL_TASKS = ("reboot", "image_")
 FIRST_PAUSE, LONGEST_PAUSE, STUCK_AFTER = 30, 1800, 600
 """Seconds."""
 MOST_FAILURES = 4
+TOGETHER = 300
+"""Nodes that fail within so many seconds may have a common cause."""
 
 
 @dataclass(frozen=True)

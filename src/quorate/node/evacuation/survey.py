@@ -63,4 +63,5 @@ def survey(settings: Record, nova: Nova, pings: Pings, test: Callable[[str], str
         "running": len(reasons),
         "unprotected": {id_: why for id_, why in reasons.items() if why},
         "fencing": errors,
+        "up": [name for name, each in services.items() if each.get("state") == "up"],
     }

@@ -9,6 +9,8 @@ commands: `keystone-manage` and `openstack` need 10 s of processor time in the l
 
 Request, each key optional:
     packages, files, units, addresses, interfaces, devices, modules: lists of names or paths
+    brief: true, if it is enough to know whether the units are active
+    reserves: a request for `reserves`, as JSON
     listeners: ADDRESS:PORT of IPv4, to find out whether a TCP socket listens there
     volume_group: an LVM volume group. The answer also has all physical volumes of the host
     pending: the folder with marks of changes that a daemon hasn't loaded yet
@@ -25,6 +27,7 @@ Request, each key optional:
     mountpoints: folders where a file system should be mounted
     folders: folders, for the names in them
     texts: small files
+    reports: JSON files, for their age and content
     lines: pairs of a path and a pattern, for files whose secrets must stay on the host
     broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster and its streams
     galera: ADDRESS:PORT of `galera.state`, for the state of this host's server, and the data that it has set aside
@@ -48,7 +51,7 @@ import time
 
 from quorate.node.galera import aside as galera_aside
 from quorate.node.galera.servers import galera_state, routed_to
-from quorate.node.inspection import clock, disks, files, sql
+from quorate.node.inspection import clock, disks, files, reserves, sql
 from quorate.node.inspection.files import entries, read
 
 TYPE_CHECKING = False
@@ -102,8 +105,9 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
     if request.get("packages"):
         form = "${Package}\\t${db:Status-Status}\\t${Version}\\n"
         commands["packages"] = ["dpkg-query", "--show", f"--showformat={form}", *request["packages"]]
-    if request.get("units"):
-        commands["units"] = ["systemctl", "show", f"--property={','.join(UNIT_PROPERTIES)}", "--", *request["units"]]
+    listed = loaded_units(request.get("units", ())) if request.get("brief") else {}
+    if shown := [name for name in request.get("units", ()) if name not in listed]:
+        commands["units"] = ["systemctl", "show", f"--property={','.join(UNIT_PROPERTIES)}", "--", *shown]
     if request.get("volume_group"):
         report = ["--reportformat", "json", "--units", "b", "--nosuffix", "--options", disks.LVM_FIELDS]
         commands["lvm"] = ["pvs", "--segments", *report]
@@ -132,7 +136,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
     results |= complete({name: commands[name] for name in LISTS if name in results and results[name]["status"] == 124})
     for minor in apart:
         replication["devices"][minor]["generations"] = results[f"generations {minor}"]["stdout"].strip()
-    result = {
+    result: dict[str, Any] = {
         "uid": os.getuid(),
         "hostname": os.uname().nodename,
         "release": release(),
@@ -144,7 +148,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "drbd_hosts": disks.drbd_hosts("/etc/drbd.d"),
         "packages": packages(results["packages"]["stdout"]) if "packages" in results else {},
         "files": {path: files.file(path) for path in request.get("files", ())},
-        "units": units(results["units"]["stdout"], request["units"]) if "units" in results else {},
+        "units": listed | (units(results["units"]["stdout"], shown) if shown else {}),
         "addresses": addresses(request.get("addresses", ())),
         "interfaces": interfaces(request.get("interfaces", ())),
         # After the units: a unit that was active then has opened its sockets.
@@ -170,6 +174,11 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "lines": [each for each in request.get("lines", ()) if files.has_line(*each)],
         "texts": {path: read(path)[:LARGEST_TEXT] for path in request.get("texts", ()) if os.path.isfile(path)},
     }
+    if "reserves" in request:
+        result["reserves"] = reserves.answer(json.loads(request["reserves"]))
+    for path in request.get("reports", ()):
+        with contextlib.suppress(OSError, ValueError):
+            result.setdefault("reports", {})[path] = time.time() - os.path.getmtime(path), json.loads(read(path))
     if "links" in results:
         corosync = read("/etc/corosync/corosync.conf")
         result |= {"corosync_nodes": corosync_nodes(corosync), "corosync_addresses": corosync_addresses(corosync)}
@@ -294,6 +303,14 @@ def units(text: str, asked: Sequence[str]) -> dict[str, dict[str, Any]]:
             "changed": moment(values.get("StateChangeTimestampMonotonic", "")),
         }
     return found
+
+
+def loaded_units(asked: Sequence[str]) -> dict[str, dict[str, Any]]:
+    """Only whether units are active, in a tenth of the time of `units`. It lacks aliases and unloaded units."""
+    command = ["systemctl", "list-units", "--all", "--plain", "--full", "--no-legend", "--", *asked]
+    rows = map(str.split, run({"": command})[""]["stdout"].splitlines())
+    unknown = {"enabled": "", "stale": False, "started": 0.0, "changed": 0.0}
+    return {row[0]: {"load": row[1], "active": row[2], **unknown} for row in rows if row[3:] and row[0] in asked}
 
 
 def addresses(asked: Iterable[str]) -> dict[str, bool]:

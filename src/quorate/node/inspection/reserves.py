@@ -5,7 +5,6 @@ units that free space.
 """
 
 import binascii
-import calendar
 import contextlib
 import json
 import os
@@ -33,8 +32,18 @@ def space(folders: list[str]) -> dict[str, tuple[int, int]]:
     return dict(found.values())
 
 
+def is_exhausted(folder: str) -> bool:
+    """Whether its file system has less than a MiB, or no inode left."""
+    with contextlib.suppress(OSError):
+        about = os.statvfs(folder)
+        return about.f_bavail * about.f_frsize < 1 << 20 or (about.f_files > 0 and not about.f_favail)
+    return False
+
+
 def expiries(paths: list[str]) -> dict[str, int]:
     """By file: when the first of its certificates expires, in seconds since 1970."""
+    import calendar  # here, because most inspections don't need it
+
     found: dict[str, int] = {}
     for path in paths:
         for text in CERTIFICATE.findall(read(path)):
@@ -46,8 +55,18 @@ def expiries(paths: list[str]) -> dict[str, int]:
     return found
 
 
+def answer(request: dict[str, list[str]]) -> dict[str, object]:
+    """The answer to a request."""
+    points = space(request["folders"])
+    return {
+        "space": points,
+        "exhausted": [*filter(is_exhausted, points)],
+        "expiries": expiries(request["certificates"]),
+        "failed": [
+            each for each in request["jobs"] if not subprocess.call(["systemctl", "is-failed", "--quiet", each])
+        ],
+    }
+
+
 if __name__ == "__main__":
-    request = json.load(sys.stdin)
-    answer = {"space": space(request["folders"]), "expiries": expiries(request["certificates"])}
-    failed = [each for each in request["jobs"] if not subprocess.call(["systemctl", "is-failed", "--quiet", each])]
-    json.dump({**answer, "failed": failed}, sys.stdout)
+    json.dump(answer(json.load(sys.stdin)), sys.stdout)

@@ -74,13 +74,14 @@ def queries(
             f"'service', id, type, JSON_VALUE(extra, '$.name'), enabled) FROM `{catalogue}`.service",
             f"'endpoint', service_id, interface, region_id, url, enabled) FROM `{catalogue}`.endpoint",
             f"'project', name) FROM `{catalogue}`.project WHERE domain_id = 'default' AND name IN ('admin', 'service')",
-            # The roles of enabled accounts in the two projects.
+            # The roles of enabled accounts in Quorate's projects.
             f"'role', who.name, project.name, role.name) FROM `{catalogue}`.assignment AS given"
             f" JOIN `{catalogue}`.local_user AS who ON who.user_id = given.actor_id AND who.domain_id = 'default'"
             f" JOIN `{catalogue}`.user ON user.id = given.actor_id AND user.enabled"
             f" JOIN `{catalogue}`.project ON project.id = given.target_id AND project.domain_id = 'default'"
             f" JOIN `{catalogue}`.role ON role.id = given.role_id"
-            " WHERE given.type = 'UserProject' AND NOT given.inherited AND project.name IN ('admin', 'service')",
+            " WHERE given.type = 'UserProject' AND NOT given.inherited"
+            " AND project.name IN ('admin', 'service', 'quorate-canary')",
             # The accounts with roles for their own domain. A domain is a row of `project`.
             f"'administrator', who.name, domain.name, role.name) FROM `{catalogue}`.assignment AS given"
             f" JOIN `{catalogue}`.local_user AS who ON who.user_id = given.actor_id AND who.domain_id = given.target_id"

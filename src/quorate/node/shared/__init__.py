@@ -1,8 +1,11 @@
 """Modules for programs of several folders.
 
-files   writes a file, also where a service's account could interfere
-owner   verified connections to the services of a node
-pings   which nodes answer
-cloud   a client of OpenStack's APIs
-errors  the failure of a program
+files      writes a file, also where a service's account could interfere
+owner      verified connections to the services of a node
+pings      which nodes answer
+addresses  which addresses this host has
+members    whether the cluster can spare a node
+threads    the threads of a daemon
+cloud      a client of OpenStack's APIs
+errors     the failure of a program
 """

@@ -9,7 +9,7 @@ Request:
     password: the password of the user `admin`
     region: the name of the region, for services
     services: each with type, name, description, and urls by interface
-    accounts: each with name, password, roles in the project `service`, and those of its roles that are revoked. One
+    accounts: each with name, password, roles in its project (`service`), and those of its roles that are revoked. One
         with a domain is in that, and has its roles for it. The roles in `user_roles` are created
     removed: names of accounts that are deleted
     disabled: names of domains whose users can't log in any more
@@ -120,10 +120,11 @@ def register(identity: Identity, request: Mapping[str, Any], done: list[str]) ->
         existing = services.get((wanted["type"], wanted["name"]))
         service(identity, wanted, existing, request["region"], endpoints, done)
     if request["accounts"]:
-        project = project_of_services(identity, done)
+        names = dict.fromkeys(each.get("project", PROJECT) for each in request["accounts"])
+        projects = {name: project_of_services(identity, done, name) for name in names}
         roles = {each["name"]: each["id"] for each in identity.get("/roles")["roles"]}
         for wanted in request["accounts"]:
-            account(identity, wanted, project, roles, done)
+            account(identity, wanted, projects[wanted.get("project", PROJECT)], roles, done)
     for name in request.get("removed", ()):
         for user in identity.get(f"/users?name={urllib.parse.quote(name)}&domain_id={DOMAIN}")["users"]:
             identity.change("DELETE", f"/users/{user['id']}")
@@ -162,13 +163,13 @@ def service(
         done.append(f"{interface} endpoint of {wanted['name']}")
 
 
-def project_of_services(identity: Identity, done: list[str]) -> str:
-    """The id of the project with the services' accounts. Creates the project if it is missing."""
-    found = identity.get(f"/projects?name={PROJECT}&domain_id={DOMAIN}")["projects"]
+def project_of_services(identity: Identity, done: list[str], name: str = PROJECT) -> str:
+    """The id of a project with the services' accounts. Creates the project if it is missing."""
+    found = identity.get(f"/projects?name={name}&domain_id={DOMAIN}")["projects"]
     if not found:
-        body = {"name": PROJECT, "domain_id": DOMAIN, "description": "The services' own accounts"}
+        body = {"name": name, "domain_id": DOMAIN, "description": "The services' own accounts"}
         found = [identity.change("POST", "/projects", {"project": body})["project"]]
-        done.append(f"project {PROJECT}")
+        done.append(f"project {name}")
     return str(found[0]["id"])
 
 

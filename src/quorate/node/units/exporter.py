@@ -17,12 +17,14 @@ import time
 from xml.etree import ElementTree
 
 from quorate.node.evacuation.properties import OPTED_OUT
+from quorate.node.health import conditions, members
+from quorate.node.health.conditions import Condition
 from quorate.node.inspection import domains, host, reserves
 from quorate.node.inspection.files import read
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Iterable, Iterator, Mapping
     from typing import Any
 
     Sample = tuple[str, dict[str, str], float]
@@ -42,9 +44,16 @@ CONDITIONS = {
     "replica_healthy": "Both replicas of a volume are UpToDate.",
     "galera_healthy": "This node's Galera server has all data, and executes statements.",
     "unit_active": "A unit that systemd should keep running is active.",
+    "part_healthy": "A part of the cloud is known to work, such as a host's store, tunnels or uplink.",
 }
 METRICS = CONDITIONS | {
     "ready": "All conditions hold on this node.",
+    "part_outage": "Some users aren't served because of this part.",
+    "part_unknown": "The state of this part can't be seen from this node.",
+    "store_used_bytes": "The data in a pool of Ceph, or in an NFS export.",
+    "store_available_bytes": "The data that it can still take.",
+    "canary_age_seconds": "The time since the canary's last run.",
+    "canary_step_seconds": "The duration of a step in that run.",
     "failed_actions": "Failed actions in Pacemaker's history.",
     "compute_problems": "Compute nodes that are silent, in recovery, or have a failing fence device.",
     "hypervisor_up": "libvirt has listed the servers of this compute node.",
@@ -63,7 +72,11 @@ METRICS = CONDITIONS | {
 
 def samples(settings: Mapping[str, Any], answer: Mapping[str, Any]) -> Iterator[Sample]:
     """All metrics, from an answer of `host`."""
-    found = [*_pacemaker(settings, answer["said"]["crm_mon"]), *_node(settings, answer)]
+    found = [
+        *_pacemaker(settings, answer["said"]["crm_mon"]),
+        *_node(settings, answer),
+        *of_parts(_parts(settings, answer)),
+    ]
     yield from found
     yield "ready", {}, all(value for name, _, value in found if name in CONDITIONS)
     if report := read(settings["protection"]):  # only with `evacuate`, on the node with the API address
@@ -83,6 +96,33 @@ def samples(settings: Mapping[str, Any], answer: Mapping[str, Any]) -> Iterator[
     for point, (used, available) in reserves.space(settings["folders"]).items():
         yield "filesystem_used_bytes", {"mountpoint": point}, used
         yield "filesystem_available_bytes", {"mountpoint": point}, available
+
+
+def _parts(settings: Mapping[str, Any], answer: Mapping[str, Any]) -> Iterator[Condition]:
+    """The same as in `status`. Only a node with a working database reports the services of Nova and Cinder."""
+    if settings["has_monitor"]:
+        yield from conditions.read() or [Condition("monitor", "", answer["hostname"], conditions.UNKNOWN)]
+    if settings["request"]["broker"]:
+        listens = any(answer["listeners"].values())
+        yield members.broker(answer["hostname"], listens, answer["members"], settings["brokers"])
+    if (rows := (answer.get("sql") or {}).get("rows")) is not None:
+
+        def table(kind: str) -> dict[str, Any]:
+            return {row[1]: row[-1] for row in rows if row[0] == kind}
+
+        states = members.in_nova(settings["compute_nodes"], table("hypervisor"), table("mapped"))
+        yield from members.compute_nodes(states, table("servers"))
+        yield from members.cinder(settings["cinder"], table("cinder"))
+
+
+def of_parts(parts: Iterable[Condition]) -> Iterator[Sample]:
+    """The metrics of these conditions."""
+    for each in parts:
+        labels = {"kind": each.kind, "name": each.name, "host": each.host}
+        yield "part_healthy", labels, not each.is_fault
+        yield "part_outage", labels, each.state == conditions.DOWN
+        yield "part_unknown", labels, each.state == conditions.UNKNOWN
+        yield from ((name, {"name": each.name}, value) for name, value in each.figures.items())
 
 
 def _of_hypervisor() -> Iterator[Sample]:

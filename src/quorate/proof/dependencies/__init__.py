@@ -4,6 +4,7 @@ tree             the graph as data: parts, gates, and the effect of failed parts
 faulttree        builds the graph from a cluster file and its design
 hardware         the lower half of the graph: facility, nodes, links and BMCs
 adapters         the network interfaces that share a port or an adapter
+server_paths     what a dead link does to the servers of its compute node
 cutsets          minimal cut sets: the smallest sets of parts that take down a service
 topology         weaknesses and pairs, from the cut sets; `--what-if`
 single_part      the reason and the fix of `single-part`, if the site has a second part

@@ -82,8 +82,8 @@ def machine_graph(design: Design, cluster: Cluster) -> MachineGraph:
     outlets = {name: builder.outlets(name) for name, node in fenced.items() if node.bmc and node.bmc.outlets}
     links = {
         (name, network): builder.link(name, network)
-        for name, node in cluster.all_hosts.items()
-        for network in node.links
+        for name in cluster.all_hosts
+        for network in builder.host(name).links
     }
     gateways = {
         network.name: builder.need(f"gateway of {network.name}", network.gateway)

@@ -29,7 +29,7 @@ Rules of the model:
   node stays a member. `Builder.alone` builds these gates from cut sets.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Interface
 
@@ -50,8 +50,9 @@ from quorate.cluster.schema import DEPENDS_ON
 from quorate.design.model import Design
 from quorate.proof.dependencies.cutsets import cut_sets
 from quorate.proof.dependencies.hardware import Hardware
+from quorate.proof.dependencies.server_paths import Outcome, Paths
 from quorate.proof.dependencies.tree import BALANCED, FLOATING_IPS, NEW_SERVERS, QUORUM, Tree
-from quorate.services.blocks import links
+from quorate.services.blocks import links, watched_stores
 from quorate.services.blocks.floating_address import unfenced
 from quorate.services.blocks.replicated_filesystem import clone_id
 from quorate.services.database.mariadb import ADDRESS
@@ -70,11 +71,9 @@ def build(design: Design, cluster: Cluster) -> Tree:
     builder = Builder(cluster, design=design)
     tops = {name: builder.service(name) for name in cluster.services.declared()}
     if cluster.compute_nodes:
-        tops[NEW_SERVERS] = builder.chassis(NEW_SERVERS, "compute node", tuple(cluster.compute_nodes))
+        tops[NEW_SERVERS] = builder.new_servers()
     if (network := cluster.services.network) and network.gateways:
-        tops[FLOATING_IPS] = builder.chassis(FLOATING_IPS, "gateway", network.gateways, gateways_needed(cluster))
-        builder.active[FLOATING_IPS] = network.gateways
-        builder.left_out.append("the interfaces and switches of provider networks")
+        tops[FLOATING_IPS] = builder.floating_ips(network)
     tops |= {name: builder.goal(name, goal) for name, goal in cluster.facility.goals.items()}
     return Tree(
         gates=builder.gates,
@@ -86,6 +85,8 @@ def build(design: Design, cluster: Cluster) -> Tree:
         active=builder.active,
         left=builder.left,
         left_out=tuple(dict.fromkeys([*builder.left_out, *_undeclared(cluster)])),
+        of_servers=builder.of_servers,
+        most_evacuated=cluster.evacuation.at_most if cluster.evacuation else 0,
     )
 
 
@@ -97,6 +98,7 @@ class Builder(Hardware):
     active: dict[str, tuple[str, ...]] = field(default_factory=dict)
     left: dict[tuple[str, str], str] = field(default_factory=dict)
     left_out: list[str] = field(default_factory=list)
+    of_servers: dict[str, dict[str, str]] = field(default_factory=dict)
 
     def quorum(self) -> str:
         """Fails when the cluster has no majority of the votes."""
@@ -159,22 +161,66 @@ class Builder(Hardware):
             case Api(on=on):
                 children += [self.instances(name, on), self.front()]
                 if isinstance(service, Image | BlockStorage) and service.store:
-                    self.left_out.append(f"the {service.store.kind} store of {name}")
+                    children.append(self.store(name, "images" if isinstance(service, Image) else "volumes", on))
+                    self.left_out.append(f"the hosts and switches of the {service.store.kind} store itself")
                 if isinstance(service, BlockStorage) and service.store:  # cinder-volume runs on one node
                     children += map(self.stuck, on)
         return self.gate(gate, f"{name} is down", children)
 
-    def chassis(self, name: str, kind: str, hosts: Sequence[str], needed: int = 1) -> str:
+    def store(self, name: str, use: str, on: Sequence[str]) -> str:
+        """One host that reaches the external store is enough. The others give up their work."""
+        network = watched_stores.stores(self.cluster)[use].network
+        hosts = [
+            self.gate(
+                f"store {name} {node}",
+                f"{node} can't serve {use}",
+                [self._instance(name, node), self.link(node, network)],
+            )
+            for node in on
+        ]
+        return self.gate(f"way to {use}", f"no host reaches the store of {use}", hosts, len(hosts), "replicas-together")
+
+    def new_servers(self) -> str:
+        """One compute node with its stores is enough. It also notes the effects on running servers."""
+        paths, nodes = Paths(self.cluster), tuple(self.cluster.compute_nodes)
+        of_node = Outcome.EVACUATED if self.cluster.evacuation else Outcome.DOWN
+        for host in nodes:
+            ranks = {each: [*Outcome].index(paths.outcome(host, each)) for each in self.host(host).links}
+            self.of_servers[host] = {self.alive(host): f"the servers on {{}} {of_node.value[0]}"} | {
+                self.link(host, each): paths.words(host, each) for each in sorted(ranks, key=lambda each: -ranks[each])
+            }
+        hosts = self.chassis(NEW_SERVERS, "compute node", nodes, also=paths.of_stores)
+        return self.gate(f"service {NEW_SERVERS}", f"{NEW_SERVERS} are unavailable", [hosts])
+
+    def floating_ips(self, service: NetworkService) -> str:
+        """Each provider network needs a gateway with a working uplink."""
+        children = [self.chassis(FLOATING_IPS, "gateway", service.gateways, gateways_needed(self.cluster))]
+        ways: dict[str, list[str]] = {host: [self.left[FLOATING_IPS, host]] for host in service.gateways}
+        for name, network in service.provider_networks.items():
+            hosts = [host for host in network.on if host in ways]
+            for host in hosts:
+                both = [ways[host][0], self.link(host, name)]
+                ways[host].append(self.gate(f"uplink {host} {name}", f"{host} can't forward to {name}", both))
+            if lost := [ways[host][-1] for host in hosts]:
+                code = "replicas-together" if lost[1:] else "single-part"
+                children.append(self.gate(f"uplinks {name}", f"no gateway reaches {name}", lost, len(lost), code))
+            if not network.via and {*network.on} - network.switches.keys():
+                self.left_out.append(f"the switches of provider network {name} (its `via`)")
+        for host, own in ways.items():
+            self.left[FLOATING_IPS, host] = self.gate(f"left gateway {host}", f"routers leave {host}", own)
+        self.active[FLOATING_IPS] = service.gateways
+        return self.gate(f"service {FLOATING_IPS}", f"{FLOATING_IPS} are unavailable", children)
+
+    def chassis(self, name: str, kind: str, hosts: Sequence[str], needed: int = 1, also: Iterable[str] = ()) -> str:
         """Some of these hosts are needed, with their links for tunnels. They need neither quorum nor fencing."""
-        networks = dict.fromkeys(self.cluster.carrier(use).name for use in (Use.SSH, Use.TUNNEL))
+        networks = dict.fromkeys((*(self.cluster.carrier(use).name for use in (Use.SSH, Use.TUNNEL)), *also))
         for host in hosts:
             children = [self.alive(host), *(self.link(host, each) for each in networks)]
-            self.left[name, host] = self.gate(f"chassis {host}", f"{host} is unreachable", children)
+            self.left[name, host] = self.gate(f"{kind} {host}", f"{host} is unreachable", children)
         lost = [self.left[name, host] for host in hosts]
         words = f"no {kind} is left" if needed == 1 else f"no two {kind}s are left, and one alone doesn't take over"
         code = "single-part" if needed == len(lost) else "replicas-together"
-        every = self.gate(f"hosts of {name}", words, lost, len(lost) - needed + 1, code)
-        return self.gate(f"service {name}", f"{name} are unavailable", [every])
+        return self.gate(f"hosts of {name}", words, lost, len(lost) - needed + 1, code)
 
     def goal(self, name: str, goal: Need) -> str:
         """A goal of the cluster file."""

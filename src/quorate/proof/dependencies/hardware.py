@@ -3,17 +3,19 @@
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from datetime import timedelta
-from ipaddress import IPv4Address
+from ipaddress import IPv4Address, IPv4Interface
 
 from quorate.cluster.facility import FacilityPart, Kind, Need, figures
 from quorate.cluster.facility_defaults import NAMED_BY
 from quorate.cluster.findings import Path
 from quorate.cluster.model import Bmc, Cluster, FenceDevice, Host, Link, Use
+from quorate.cluster.provider_networks import PROVIDER_NETWORKS
 from quorate.cluster.schema_facility import SECTIONS
 from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.cutsets import Gate
 from quorate.proof.dependencies.tree import Component
 
+NO_ADDRESS = IPv4Interface(0)
 BMC_NETWORK = "bmc-network"
 
 
@@ -111,6 +113,18 @@ class Hardware:
 
     # Nodes
 
+    def host(self, name: str) -> Host:
+        """A host with its interfaces to provider networks as further links. They may share ports and adapters."""
+        node, service = self.cluster.host(name), self.cluster.services.network
+        more = {
+            key: Link(
+                network=key, address=NO_ADDRESS, nics=(each.interface(name),), via=each.switches.get(name, each.via)
+            )
+            for key, each in (service.provider_networks.items() if service else ())
+            if name in each.on
+        }
+        return node.model_copy(update={"links": node.links | more}) if more else node
+
     def alive(self, name: str) -> str:
         """A running node."""
         if (gate := f"alive {name}") in self.gates:
@@ -131,17 +145,19 @@ class Hardware:
         """The link of a node to a network, without the node itself."""
         if (gate := f"link {name} {network}") in self.gates:
             return gate
-        node = self.cluster.host(name)
-        link = node.links[network]
-        children = [self._interfaces(node, link)]
+        node = self.host(name)
+        link, is_provider = node.links[network], network not in self.cluster.networks
+        place: Path = (*PROVIDER_NETWORKS, network) if is_provider else ("networks", network)
+        children = [
+            self._interfaces(node, link, place if is_provider else (*self.cluster.place_of(name), "links", network))
+        ]
         if link.via:
             children.append(self.need(f"switch of {name} on {network}", link.via))
         else:
-            children.append(self.leaf(network, Kind.NETWORK, ("networks", network), known=False))
+            children.append(self.leaf(network, Kind.NETWORK, place, known=False))
         return self.gate(gate, f"{name} has no link to {network}", children)
 
-    def _interfaces(self, node: Host, link: Link) -> str:
-        path: Path = (*self.cluster.place_of(node.name), "links", link.network)
+    def _interfaces(self, node: Host, link: Link, path: Path) -> str:
         if not link.nics:
             return self.leaf(f"{node.name}:{link.network}", Kind.NIC, path, node=node.name)
         shared = {Kind.NIC: adapters.ports(node), Kind.CARD: adapters.of(node)}

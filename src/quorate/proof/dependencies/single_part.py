@@ -15,6 +15,8 @@ def advice(cluster: Cluster, tree: Tree, part: Component, why: Why) -> tuple[str
     steps = {step.name: step for step in why.path()}
     if f"hosts of {FLOATING_IPS}" in steps:
         return _gateways(tree.active[FLOATING_IPS])
+    if name := next((each for each in steps if each.startswith("uplinks ") and each in tree.codes), ""):
+        return _gateways(tuple(each.split()[1] for each in tree.gates[name].children))
     if f"hosts of {NEW_SERVERS}" in steps:
         return f"{_DOWN} There is only one compute node.", "Add a compute node that doesn't depend on this part."
     needs = [step for name, step in steps.items() if name.startswith("need ")]

@@ -24,6 +24,7 @@ from quorate.proof.dependencies import downtime, single_part
 from quorate.proof.dependencies.cutsets import CutSets, Gate, cut_sets
 from quorate.proof.dependencies.downtime import Downtime, Share, Takeover
 from quorate.proof.dependencies.faulttree import build
+from quorate.proof.dependencies.server_paths import Outcome
 from quorate.proof.dependencies.topology_rules import RULES
 from quorate.proof.dependencies.tree import FLOATING_IPS, NEW_SERVERS, Tree
 from quorate.proof.dependencies.why import Why, causes, explain
@@ -314,8 +315,8 @@ def what_if(found: Study, failed: Sequence[str]) -> list[Consequence]:
         more = sorted((now - before - set(failed)), key=lambda part: (-tree.parts[part].unavailability, part))
         takeover = found.downtime[name].takeover
         moved = _moved(tree, name, down)
-        if moved and name == NEW_SERVERS:
-            what = f"start on the other compute nodes; the servers on {_listed(moved)} are down until the repair"
+        if name == NEW_SERVERS and (running := _running_servers(tree, down)):
+            what = f"start on the other compute nodes; {running}"
             consequences.append(Consequence(name, "less redundancy", what))
         elif moved:
             what = f"fails over if {' or '.join(moved)} is active, in about {takeover.seconds:g} s ({takeover.source})"
@@ -327,6 +328,19 @@ def what_if(found: Study, failed: Sequence[str]) -> list[Consequence]:
         else:
             consequences.append(Consequence(name, "no impact", "continues, with unchanged redundancy"))
     return consequences
+
+
+def _running_servers(tree: Tree, down: set[str]) -> str:
+    """The effect on the servers of the affected compute nodes."""
+    nodes: dict[str, list[str]] = {}
+    for node, effects in tree.of_servers.items():
+        if effect := next((words for gate, words in effects.items() if gate in down), ""):
+            nodes.setdefault(effect, []).append(node)
+    fenced = [effect for effect in nodes if Outcome.EVACUATED.value[0] in effect]
+    if sum(len(nodes[each]) for each in fenced) > tree.most_evacuated:
+        waiting = [node for each in fenced for node in nodes.pop(each)]
+        nodes["the servers on {} are down: these are more nodes than `evacuate_at_most`"] = waiting
+    return "; ".join(effect.format(_listed(names)) for effect, names in nodes.items())
 
 
 def with_serving(found: Study, serving: Collection[str], awaited: Collection[str | None] | None = None) -> Study:

@@ -1,7 +1,7 @@
 """The dependency graph as data: parts that can fail, gates that fail with them, and the effect of failed parts."""
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from functools import cached_property
 
@@ -61,6 +61,10 @@ class Tree:
     """By service and node: the gate that fails when the service has to move away from the node."""
     left_out: tuple[str, ...]
     """Effects that aren't modelled, for the user."""
+    of_servers: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
+    """By compute node, then by gate: what its failure does to running servers, the worst first. `{}` is the node."""
+    most_evacuated: int = 0
+    """If more nodes fail together, their servers stay."""
 
     @property
     def services(self) -> tuple[str, ...]:

@@ -22,11 +22,12 @@ from quorate.cluster.model import BlockStorage, Cluster, Services, Store, is_rep
 from quorate.services import key_manager, openstack
 from quorate.services.block_storage import iscsi_targets, volume_backups
 from quorate.services.blocks import ceph, external_stores
+from quorate.services.blocks.links import DEAD, LINK_SCORE
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.programs import HANG_TIMER
-from quorate.services.parts import Part, join
+from quorate.services.parts import AttributeRule, Part, join
 
 NAME = "block-storage"
 PORT = 8776
@@ -36,6 +37,10 @@ PACKAGES = "/usr/lib/python3/dist-packages/cinder"
 GROUP = "cinder-volumes"
 VOLUME_SERVICE = f"{NAME}-volume"
 """The resource of cinder-volume."""
+WITH_STORE = AttributeRule(
+    f"{VOLUME_SERVICE}-where-store-answers", f"{VOLUME_SERVICE}-clone", "store-volumes", "ne", DEAD, str(LINK_SCORE)
+)
+"""Moves it off a node that has lost an external store (`quorate.node.health.retreat`), as for a dead link."""
 
 RBD = "cinder.volume.drivers.rbd.RBDDriver"
 DRIVERS = {"nfs": "cinder.volume.drivers.nfs.NfsDriver", "ceph": RBD, "rbd": RBD}
@@ -60,7 +65,8 @@ def blueprint(block_storage: BlockStorage, cluster: Cluster) -> Part:
     backups = (
         volume_backups.clients(block_storage.backup, block_storage.on, cluster) if block_storage.backup else Part()
     )
-    return join([storage, backups, openstack.blueprint(service, block_storage.on, cluster)])
+    rules = Part(constraints=(WITH_STORE,) if block_storage.store and not is_replicated(block_storage) else ())
+    return join([storage, backups, openstack.blueprint(service, block_storage.on, cluster), rules])
 
 
 def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:

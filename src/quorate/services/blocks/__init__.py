@@ -13,6 +13,7 @@ own_settings           the rules for own settings of all services
 fingerprints           keeps `apply` from replacing a key of stored data
 ceph                   clients of a site's Ceph
 external_stores        what images and volumes on external stores have in common
+watched_stores         the hosts of each store, and how the health monitor tests it
 backup_schedule        the timers for backups of the database and the images
 backup_target          options of the program that stores backups on other machines
 """

@@ -88,6 +88,13 @@ The environment overrides glance-api.conf (oslo.config). A change of that file, 
 active Glance of an existing cluster at once. A change here leaves the time to the operator.
 """
 
+WITHOUT_STORE = (
+    "# While only this node doesn't reach the store, HAProxy's checks fail. Pacemaker's lack this header.",
+    "route-if = empty:${HTTP_X_FORWARDED_PROTO} last:",
+    "route-if = isfile:/run/quorate-health/lost-image-api break:503 Service Unavailable",
+)
+"""Lines for uWSGI with an external store (`quorate.node.health.retreat`)."""
+
 OWN = Own(
     path="/etc/glance/glance.conf.d/quorate.conf",
     fixed={
@@ -187,6 +194,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
             "wsgi-manage-chunked-input = true",
             f"chunked-input-limit = {LARGEST_CHUNK}",
             *(ON_MOUNT if on_mount else ()),
+            *(() if image.store.kind == "drbd" else WITHOUT_STORE),
         ),
     )
     return Service(

@@ -25,7 +25,7 @@ from quorate.services.parts import Account, Endpoint, Schema
 from quorate.steps.data import databases
 from quorate.steps.step import Phase, View
 
-PROJECT = "service"
+PROJECT = Account.project
 GRANTED = ("service", "admin", READER)
 """The roles that `apply` grants to accounts, and takes back. Others stay."""
 
@@ -147,6 +147,7 @@ class Register:
                     "name": each.name,
                     "password": self.logins[each.name].password,
                     "domain": each.domain,
+                    "project": each.project,
                     "roles": each.roles,
                     "user_roles": each.user_roles,
                     "revoked": _excess(each, sql) if sql else [],
@@ -178,13 +179,15 @@ def _is_registered(endpoint: Endpoint, region: str, sql: SqlState) -> bool:
 
 
 def _has_roles(account: Account, sql: SqlState) -> bool:
-    found, place = (sql.administrators, account.domain) if account.domain else (sql.roles, PROJECT)
+    found, place = (sql.administrators, account.domain) if account.domain else (sql.roles, account.project)
     return all((account.name, place, role) in found for role in account.roles)
 
 
 def _excess(account: Account, sql: SqlState) -> list[str]:
     """The roles that an earlier release granted to the account, and that it doesn't need."""
-    return [role for role in GRANTED if role not in account.roles and (account.name, PROJECT, role) in sql.roles]
+    return [
+        role for role in GRANTED if role not in account.roles and (account.name, account.project, role) in sql.roles
+    ]
 
 
 def register(

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate import node
-from quorate.design import evacuation, membership, monitoring, purge, unattended
+from quorate.design import canary, evacuation, health, membership, monitoring, purge, unattended
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Host, Hosts
@@ -33,13 +33,13 @@ from quorate.steps.host.units import WITHOUT_SYSV
 from quorate.steps.removal import aside
 from quorate.steps.step import Phase, View
 
-DAEMONS = {each.SETTINGS: each.UNIT for each in (evacuation, membership, monitoring, purge)}
+DAEMONS = {each.SETTINGS: each.UNIT for each in (canary, evacuation, health, membership, monitoring, purge)}
 """Quorate's own units, by the file with their settings."""
 PLACES = frozenset(
     {
         *(
             f"/etc/quorate/{folder}/*"
-            for folder in ("backup", "bmc", "evacuation", "files", "messaging", "tls", "uwsgi")
+            for folder in ("backup", "bmc", "canary", "evacuation", "files", "health", "messaging", "tls", "uwsgi")
         ),
         f"{fingerprints.FOLDER}*",
         "/etc/quorate/firewall.*",

@@ -23,7 +23,6 @@ from quorate.steps.host.files import WriteFile
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.step import Step
 
-NFS_PORT = 2049
 PORTS = {"http": 80, "https": 443}
 URLS = ("backup_s3_endpoint_url", "backup_swift_url")
 PROGRAMS = {"store": "cinder-volume", "backup": "cinder-backup"}
@@ -97,10 +96,7 @@ def _servers(cluster: Cluster, host: str) -> dict[str, str]:
 def _server(store: Store) -> str:
     """HOST:PORT; empty if the options name no server that hosts connect to directly by TCP."""
     if store.kind == "nfs":
-        options = dict(option.partition("=")[::2] for option in external_stores.mount_options(store).split(","))
-        if "rdma" in options or not options.get("proto", "tcp").startswith("tcp"):
-            return ""
-        return f"{external_stores.export(store).partition(':/')[0]}:{options.get('port', NFS_PORT)}"
+        return external_stores.nfs_server(store)
     if not any(option.endswith("_proxy") for option in store.options):
         with contextlib.suppress(ValueError, KeyError):  # the driver reports an invalid URL
             url = urlsplit(next((store.options[option] for option in URLS if option in store.options), ""))
