@@ -16,6 +16,7 @@ from quorate.services.network import ovn
 
 from .conftest import QUORATE, Site, await_that
 from .test_ceph_cloud import first
+from .test_evacuation import await_status
 from .test_total_loss import openstack
 
 pytestmark = pytest.mark.long
@@ -95,13 +96,14 @@ def test_status_names_a_compute_node_without_a_connection_to_ovn(reference: Site
     change = ("ovs-vsctl", "set", "open", ".")
     reference.on("cmp1", *change, "external-ids:ovn-remote=unix:/run/nothing")
     try:
+        await_status(reference, "OVN's database")
         (missing,) = reference.json("status", status=1)["missing"]
     finally:
         reference.on("cmp1", *change, f"external-ids:ovn-remote={remote}")
     assert missing.startswith("cmp1 isn't connected to OVN's database")
     reference.on("cmp1", "systemctl", "stop", "ovn-host")
     try:
-        assert "ovn-controller on cmp1 doesn't answer" in reference.quorate("status", status=1).stdout
+        await_status(reference, "ovn-controller on cmp1 doesn't answer")
     finally:
         reference.on("cmp1", "systemctl", "start", "ovn-host")
     reference.await_ready()

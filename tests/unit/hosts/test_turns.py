@@ -68,11 +68,11 @@ async def test_each_compute_node_gets_its_turn(tmp_path, cloud):
 
 
 @runs
-async def test_status_asks_each_chassis_in_turn(tmp_path, cloud, monkeypatch):
+async def test_each_chassis_is_asked_for_its_tunnels_in_turn(tmp_path, cloud, monkeypatch):
     monkeypatch.setattr(ovn, "ANSWER_LIMIT", 60)
     async with counted(tmp_path) as (hosts, counts):
-        assert len(await ovn._read(hosts, cloud[1], NAMES)) == 300
-    assert max(counts) <= AT_ONCE
+        assert await ovn.broken_tunnels(hosts, cloud[1], NAMES) == []
+    assert len(counts) == 300 and max(counts) <= AT_ONCE
 
 
 @runs

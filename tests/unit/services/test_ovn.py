@@ -14,7 +14,10 @@ from tests.waiting import await_that
 from quorate.cluster.loading import load
 from quorate.credentials.authority import Authority, certificates_of
 from quorate.errors import Refused
-from quorate.live.ovn import MEMBER, of_server
+from quorate.live.ovn import MEMBER
+from quorate.node.health import model
+from quorate.node.health import ovn as tested
+from quorate.node.health.checks import Check
 from quorate.node.units import ovn_database
 from quorate.operations import ovn_recovery
 from quorate.services.network import ovn
@@ -113,8 +116,12 @@ def test_the_database_survives_the_loss_of_a_server_and_of_its_disk(servers: dic
 
 @pytest.mark.needs("ovn-northd")
 def test_two_servers_without_data_don_t_outvote_the_third(servers: dict[str, Server], tmp_path: Path) -> None:
+    def reason(name: str) -> str:
+        (check := Check(lambda: tested.server(DATABASE.name, str(servers[name].control), ""), interval=0)).round()
+        return model._of_server("it", name, check.result()["value"]).partition(",")[0]
+
     def reasons() -> list[str]:
-        return [of_server("it", name, server.status()).partition(",")[0] for name, server in servers.items()]
+        return [*map(reason, servers)]
 
     (servers["ctl3"].data / "ovnnb_db.db.begins").touch()
     for step in (Server.start, Server.join):
