@@ -164,9 +164,11 @@ class Impaired:
             if each.record["id"] not in tried and not each.record[TASK] and not each.record.get("encrypted")
         ]
         for server in due[: max(0, AT_ONCE - moving)]:
-            with contextlib.suppress(Rejected):
+            try:
                 self._nova.act(server.record, "os-migrateLive", host=None, block_migration="auto")
                 print(f"{name}: migration of {server.record['id']} requested", file=sys.stderr)
+            except Rejected as error:
+                print(f"{name}: {error}", file=sys.stderr)
             tried.add(server.record["id"])
             self._progress[name] = len(running), time.monotonic()
         return bool(moving or due) and time.monotonic() - self._progress[name][1] < MIGRATION_LIMIT

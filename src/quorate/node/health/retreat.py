@@ -4,8 +4,8 @@
     no store of volumes   a node attribute moves Cinder's volume service
     no root file system   the node goes into standby, and stops its servers of OVN
 
-One broker with a full disk blocks all publishers, and one such Galera server stalls all writes. The attributes are
-transient, and each has a mark in /run. So a reboot ends both, and a restart of the monitor neither.
+One broker with a full disk blocks all publishers, and one such Galera server can stall all writes. The attributes
+are transient, and each has a mark in /run. Both survive a restart of the monitor, but not a reboot.
 """
 
 import contextlib
