@@ -11,6 +11,7 @@ from typing import Any
 from quorate.cluster.model import CEPH, Cluster, Use
 from quorate.design import canary
 from quorate.design.model import Design
+from quorate.node.health import marks
 from quorate.services.blocks import ceph, watched_stores
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.watched_stores import Watched
@@ -32,7 +33,7 @@ StartLimitIntervalSec=0
 
 [Service]
 ExecStart={PROGRAM} {SETTINGS} {KEY}
-RuntimeDirectory=quorate-health
+RuntimeDirectory={marks.NAME}
 RuntimeDirectoryPreserve=yes
 Restart=always
 RestartSec=1
@@ -50,6 +51,12 @@ WantedBy=multi-user.target
 def is_monitored(design: Design) -> bool:
     """Whether its hosts have the monitor."""
     return any(unit.name == UNIT for host in design.hosts.values() for unit in host.units)
+
+
+def settings_of(design: Design, name: str = "") -> dict[str, Any]:
+    """Those of a host's monitor; without a name, of a controller's."""
+    host = design.all_hosts[name or next(iter(design.hosts))]
+    return dict(json.loads(str(next(each for each in host.files if each.path == SETTINGS).content[0])))
 
 
 def monitors(cluster: Cluster, whole: Part) -> Part:

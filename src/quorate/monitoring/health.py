@@ -185,7 +185,7 @@ def judge(site: Site, state: State, view: Mapping[str, HostState]) -> Health:
         *parts.of_services(cluster, design, state, sql),
         *members.compute_nodes(in_nova, sql.servers if sql else {}),
     ]
-    unplanned = tuple(f"{each.host} is in standby" for each in found if each.kind == "root" and "standby" in each.text)
+    unplanned = tuple(f"{each.host} is in standby" for each in found if each.in_standby)
     unmet = live.unmet(design, state)
     found = [parts.explained(each, state, in_nova, is_ready=not unmet) for each in found]
     missing = [*(each for each in unmet if not each.startswith(unplanned)), *_texts(found, DOWN, DEGRADED, UNKNOWN)]

@@ -75,6 +75,14 @@ def test_a_dead_uplink_is_named(shown):
     assert verdict == "degraded" and "ctl3 has lost its link to public: ext0 has no carrier" in text
 
 
+def test_a_standby_for_a_full_disk_has_no_advice_to_end_it(shown, monkeypatch):
+    monkeypatch.setattr(live, "unmet", lambda *_: [f"{each} is in standby; run --end" for each in ("ctl1", "ctl2")])
+    reports = healthy()
+    reports["ctl2"]["checks"]["root"], reports["ctl2"]["standby"] = result(None, "error", detail="/ is full"), True
+    planned, full = shown(reports)[2]["missing"]
+    assert planned.startswith("ctl1") and full.startswith("On ctl2, / is full. The node is in standby until")
+
+
 def test_old_results_are_not_healthy(shown):
     assert [shown(age=age)[0] for age in (1, 60)] == ["healthy", "unknown"]
 

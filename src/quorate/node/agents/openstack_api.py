@@ -29,6 +29,7 @@ import sys
 import time
 
 from quorate.node.agents import ocf
+from quorate.node.health import marks
 
 UNIT = ocf.Parameter("unit", "", "The service's systemd unit, with Type=notify if the service supports it")
 URL = ocf.Parameter("url", "", "The URL to monitor, http://ADDRESS:PORT/PATH; empty for a service without HTTP")
@@ -57,7 +58,7 @@ CUT_OFF = 4
 STOPPED = "its main process is suspended"
 BEFORE_STOP = f"/usr/lib/quorate/before-stop/{os.environ.get('OCF_RESOURCE_INSTANCE')}"
 LEAVING = f"/run/quorate-leaving-{os.environ.get('OCF_RESOURCE_INSTANCE')}"
-WITHOUT_STORE = f"/run/quorate-health/lost-{os.environ.get('OCF_RESOURCE_INSTANCE')}"
+WITHOUT_STORE = marks.lost(os.environ.get("OCF_RESOURCE_INSTANCE", ""))
 
 
 class Silent(Exception):

@@ -2,6 +2,7 @@
 
 daemon      the program on each host
 checks      a test that repeats in its own thread, with a time limit
+marks       the files that tell other programs about a retreat
 exchange    how the reports reach the controllers
 
 The tests:

@@ -5,9 +5,10 @@ import os
 import time
 from dataclasses import dataclass, field
 
+from quorate.node.health.marks import FOLDER
+
 HEALTHY, WARNING, DEGRADED, DOWN, UNKNOWN = "healthy", "warning", "degraded", "down", "unknown"
 """With `DEGRADED` users are served, but one more failure may end that. With `DOWN` some aren't served."""
-FOLDER = "/run/quorate-health"
 FILE = f"{FOLDER}/conditions.json"
 OLD = 10
 """Seconds after which that file means nothing. Each controller writes it once a second."""
@@ -29,6 +30,8 @@ class Condition:
     """For how long `is_fault` and `is_local` have been the same."""
     figures: dict[str, float] = field(default_factory=dict)
     """By the name of their metric."""
+    in_standby: bool = False
+    """The monitor has put the host into standby for this fault."""
 
     @property
     def is_fault(self) -> bool:

@@ -43,6 +43,7 @@ class Monitor:
         self._reports: Reports = {}
         self._conditions: list[Condition] = []
         self._since: dict[object, float] = {}
+        self._errors: list[str] = []
         self._urgent = threading.Event()
 
     def threads(self) -> list[Callable[[], None]]:
@@ -92,7 +93,8 @@ class Monitor:
             self._urgent.set()
 
     def _retreat(self) -> None:
-        retreat.follow(self._settings, self._conditions)
+        known, self._errors = self._errors, retreat.follow(self._settings, self._conditions)
+        sys.stderr.writelines(f"{each}\n" for each in self._errors if each not in known)
         time.sleep(2)
 
     def _move_routers(self) -> None:

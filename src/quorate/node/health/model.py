@@ -40,8 +40,9 @@ def _roots(settings: Settings, reports: Reports) -> Iterator[Condition]:
         if each["state"] == OK:
             yield Condition("root", "", host)
         elif each["state"] == ERROR:
-            effect = " The node is in standby until you repair that." if reports[host]["standby"] else ""
-            yield Condition("root", "", host, DEGRADED, f"On {host}, {each['detail']}.{effect}", failing == {host})
+            text, in_standby = f"On {host}, {each['detail']}.", reports[host]["standby"]
+            text += " The node is in standby until you repair that." if in_standby else ""
+            yield Condition("root", "", host, DEGRADED, text, failing == {host}, in_standby=in_standby)
         else:
             yield Condition("root", "", host, UNKNOWN, f"The root file system of {host} is unknown: {each['detail']}.")
 

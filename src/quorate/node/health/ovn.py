@@ -1,7 +1,9 @@
-"""The tests of a host's tunnels, and of its programs of OVN."""
+"""The tests of a host's tunnels, and of its programs of OVN. As a program, it prints the result of `tunnels`."""
 
+import json
 import os
 import random
+import sys
 from typing import Any
 
 from quorate.node.health import ovsdb
@@ -50,3 +52,7 @@ def server(name: str, control: str, mark: str) -> dict[str, Any]:
     """The `Status`, `Role` and `Leader` of a database's server, and whether a recovery has left its mark."""
     lines = dict(line.partition(": ")[::2] for line in ovsdb.call(control, "cluster/status", name).splitlines())
     return {key: lines.get(key, "") for key in ("Status", "Role", "Leader")} | {"marked": os.path.exists(mark)}
+
+
+if __name__ == "__main__":
+    json.dump(tunnels(), sys.stdout)

@@ -8,27 +8,30 @@ One broker with a full disk blocks all publishers, and one such Galera server ca
 are transient, and each has a mark in /run. Both survive a restart of the monitor, but not a reboot.
 """
 
-import contextlib
 import os
 import subprocess
 import sys
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
-from quorate.node.health.conditions import FOLDER, UNKNOWN, Condition
+from quorate.node.health import marks
+from quorate.node.health.conditions import UNKNOWN, Condition
 from quorate.node.shared.members import can_be_spared
 
-IMAGES, VOLUMES, ROOT = (f"{FOLDER}/lost-{name}" for name in ("image-api", "block-storage-volume", "root"))
+IMAGES, VOLUMES, ROOT = map(marks.lost, ("image-api", "block-storage-volume", "root"))
 ATTRIBUTE = "store-volumes"
 
 
-def follow(settings: Mapping[str, Any], conditions: Iterable[Condition]) -> None:
-    """Makes the changes that are due. It repeats the attributes, because Pacemaker forgets them at its restart."""
-    own = {(each.kind, each.name): each for each in conditions if each.host == settings["name"]}
+def follow(settings: Mapping[str, Any], conditions: Iterable[Condition]) -> list[str]:
+    """Makes the changes that are due, and returns the errors.
+
+    It repeats the attributes, because Pacemaker forgets them at its restart.
+    """
+    own, errors = {(each.kind, each.name): each for each in conditions if each.host == settings["name"]}, []
     for key, mark in ((("store", "images"), IMAGES), (("store", "volumes"), VOLUMES), (("root", ""), ROOT)):
         if key not in own or own[key].state == UNKNOWN:
             continue
-        with contextlib.suppress(subprocess.SubprocessError):  # without Pacemaker
+        try:
             is_due = own[key].is_local and (mark != ROOT or can_be_spared(settings["name"]))
             if is_due and not os.path.exists(mark):
                 print(f"giving up work: {own[key].text}", file=sys.stderr)
@@ -37,6 +40,9 @@ def follow(settings: Mapping[str, Any], conditions: Iterable[Condition]) -> None
                 _set(mark, settings["own_units"], is_lost=is_due)
                 if not is_due:
                     os.unlink(mark)
+        except (subprocess.SubprocessError, OSError) as error:  # without Pacemaker
+            errors.append(f"{error} {getattr(error, 'stderr', None) or ''}".strip())
+    return errors
 
 
 def _set(mark: str, units: Collection[str], *, is_lost: bool) -> None:
@@ -48,4 +54,4 @@ def _set(mark: str, units: Collection[str], *, is_lost: bool) -> None:
 
 
 def _run(*words: str) -> None:
-    subprocess.run(words, capture_output=True, timeout=20, check=True)
+    subprocess.run(words, capture_output=True, text=True, timeout=20, check=True)

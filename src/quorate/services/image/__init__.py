@@ -21,6 +21,7 @@ no acknowledged write is dropped.
 from dataclasses import replace
 
 from quorate.cluster.model import Cluster, Image, Use
+from quorate.node.health import marks
 from quorate.services import front, key_manager, openstack
 from quorate.services.blocks import ceph, external_stores
 from quorate.services.blocks.backup_schedule import image_schedule
@@ -91,7 +92,7 @@ active Glance of an existing cluster at once. A change here leaves the time to t
 WITHOUT_STORE = (
     "# While only this node doesn't reach the store, HAProxy's checks fail. Pacemaker's lack this header.",
     "route-if = empty:${HTTP_X_FORWARDED_PROTO} last:",
-    "route-if = isfile:/run/quorate-health/lost-image-api break:503 Service Unavailable",
+    f"route-if = isfile:{marks.lost('image-api')} break:503 Service Unavailable",
 )
 """Lines for uWSGI with an external store (`quorate.node.health.retreat`)."""
 

@@ -14,8 +14,9 @@ from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.waiting import until
+from quorate.node.health import members
 from quorate.progress import Progress
-from quorate.services.block_storage import CONFIG, VOLUME_SERVICE
+from quorate.services.block_storage import CONFIG
 from quorate.services.blocks import external_stores
 from quorate.services.compute import hypervisor
 from quorate.steps.data.databases import sql_state
@@ -58,12 +59,8 @@ async def failures(hosts: Hosts, cluster: Cluster) -> list[str]:
         return []
     answers = await inspect_hosts(hosts, dict.fromkeys(database.on, Request(cinder="cinder")))
     sql = sql_state(states_of(answers))
-    return [
-        f"{PROGRAMS[key]} is down in Cinder: it is still starting, or can't use its store ({store.kind}). "
-        f"`journalctl -u {PROGRAMS[key]}` on the node with the resource {VOLUME_SERVICE} shows the reason."
-        for key, store in stores.items()
-        if sql and PROGRAMS[key] not in sql.cinder
-    ]
+    found = members.cinder([PROGRAMS[key] for key in stores], sql.cinder) if sql else ()
+    return [each.text for each in found if each.is_fault]
 
 
 async def verify(hosts: Hosts, cluster: Cluster, progress: Progress) -> list[str]:

@@ -1,6 +1,5 @@
 """The settings of the reference cloud, and the reports of its hosts while all is well."""
 
-import json
 from pathlib import Path
 
 from quorate.design import health
@@ -8,10 +7,7 @@ from quorate.node.health import model
 from quorate.site import Site
 
 SITE = Site.open(Path(__file__).parents[4] / "examples/cloud-ceph.yaml")
-SETTINGS = {
-    name: json.loads(next(each for each in host.files if each.path == health.SETTINGS).content[0])
-    for name, host in SITE.design.all_hosts.items()
-}
+SETTINGS = {name: health.settings_of(SITE.design, name) for name in SITE.design.all_hosts}
 GATEWAYS, ROUTER = ("cmp1", "cmp2", "ctl3"), "198.19.0.1"
 
 
