@@ -9,7 +9,7 @@ commands: `keystone-manage` and `openstack` need 10 s of processor time in the l
 
 Request, each key optional:
     packages, files, units, addresses, interfaces, devices, modules: lists of names or paths
-    brief: true, if it is enough to know whether the units are active
+    brief: true, if it is enough to know whether the units are active. The broker's streams are left out, too
     reserves: a request for `reserves`, as JSON
     listeners: ADDRESS:PORT of IPv4, to find out whether a TCP socket listens there
     volume_group: an LVM volume group. The answer also has all physical volumes of the host
@@ -123,8 +123,9 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         # -h each call would use a new name, and the broker would never free the memory for it.
         home, where = ["env", "HOME=/var/lib/rabbitmq"], ["-timeout", "5", "-address", request["broker"]]
         commands["members"] = [*home, "erl_call", "-h", "quorate", *where, "-a", "rabbit_nodes list_members []"]
-        commands["streams"] = [*home, "erl_call", "-h", "quorate-streams", *where, "-e"]
-        inputs["streams"] = STREAMS
+        if not request.get("brief"):
+            commands["streams"] = [*home, "erl_call", "-h", "quorate-streams", *where, "-e"]
+            inputs["streams"] = STREAMS
     for path in request.get("devices", ()):
         commands[f"blkid {path}"] = ["blkid", "--probe", "--output", "export", path]
 
