@@ -173,6 +173,23 @@ def test_an_isolated_node_is_fenced_evacuated_and_enabled_again():
     assert cloud.stage is None
 
 
+def test_nova_is_spared_while_a_bmc_or_a_target_works():
+    cloud, request = Cloud(), Future()
+    cloud.switch, cloud.cut = lambda *_: request, {"cmp1"}
+    cloud.fail_over()
+    assert "is being fenced" in cloud.run(20)
+    assert (cloud.recovery.is_busy, cloud.recovery.awaited) == (False, [request])
+    cloud.set_power("off")
+    request.set_result("")
+    while not cloud.moves:
+        cloud.run(1)
+    with mock.patch.object(cloud, "tick"):
+        cloud.run(1)
+    with mock.patch.object(cloud, "servers", side_effect=AssertionError("only the end needs a new list")):
+        assert "evacuating" in cloud.run(Cloud.TAKES - 1)
+    assert "evacuating" not in cloud.run(1) and cloud.moved == ["a"]
+
+
 def test_some_servers_wait_and_the_others_move_by_priority():
     cloud = Cloud(
         late={"image": "", "metadata": {PRIORITY: "high"}},

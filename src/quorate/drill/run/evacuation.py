@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from quorate import live
 from quorate.drill.audit import fencing
+from quorate.drill.faults import Fencing
 from quorate.drill.faults.targets import SERVER, Target
 from quorate.drill.prediction.forecast import Fate, Forecast, Snapshot, predict
 from quorate.drill.probes.rest import ADMIN, Failed
@@ -18,6 +19,9 @@ from quorate.hosts.waiting import until
 from quorate.live import State, protection
 from quorate.progress import Progress
 from quorate.services import compute
+
+POWER_OFF = 5.0
+"""Seconds in which a node loses its power after the request."""
 
 
 async def located(drill: Drill, progress: Progress) -> Drill:
@@ -51,8 +55,15 @@ def forecast(drill: Drill, target: Target, state: State) -> Forecast:
 
 async def observe(drill: Drill, injected: float, steady: Steady, problems: list[str], progress: Progress) -> Snapshot:
     """Waits until the server answers on another node."""
+
+    async def is_fenced() -> bool:
+        return bool(fencing.requests_since(drill.bmcs, list(drill.design.all_hosts), injected))
+
     with progress.phase("The first server starts on another node") as say:
-        await steady(injected, drill.patience, (ROW,))  # first, because requests to Nova would delay it
+        # A server without its storage answers until then. Nova is asked last, because that would delay the server.
+        if drill.fault.fencing is Fencing.REQUIRED:
+            await until(is_fenced, drill.patience, every=1)
+        await steady(time.time() + POWER_OFF, drill.patience, (ROW,))
         say(f"Nova has it on {(host := await _host(drill, progress, drill.patience))}")
         problems.extend(await steady(time.time(), drill.patience, (ROW, *drill.probed())))
     fenced = tuple(fencing.requests_since(drill.bmcs, list(drill.design.all_hosts), injected))

@@ -48,19 +48,22 @@ class Daemon:
         """Acts while this controller is the active one."""
         recovery = Recovery(self._settings, Nova(self._settings, self._password), self.pings, self._switch)
         problems: list[str] = []
+        is_waiting = False
         after, due, impaired = self._settings["after"], 0.0, set[tuple[str, bool]]()
         while has_address(self._settings["address"]):
             is_suspect = any(0 <= each - after <= OVERDUE for each in self.pings.missed.values())
             known, impaired = impaired, recovery.impaired.update(conditions.read())
-            if time.monotonic() > due or (is_suspect and not recovery.is_moving) or impaired - known:
+            has_news = impaired - known or any(each.done() for each in recovery.awaited)
+            if time.monotonic() > due or (is_suspect and not is_waiting) or has_news:
                 before, usable = problems, recovery.usable
                 try:
                     problems = recovery.round()
                 except Failed as error:
                     problems = [f"No server can be evacuated: {error}"]
                 sys.stderr.writelines(f"{each}\n" for each in problems if each not in before)
-                self._is_busy = recovery.is_busy or recovery.is_moving
-                pause = MOVING if recovery.is_moving else UNHEALTHY if problems or impaired else IDLE
+                is_waiting = recovery.is_moving or bool(recovery.awaited)
+                self._is_busy = recovery.is_busy or is_waiting
+                pause = MOVING if is_waiting else UNHEALTHY if problems or impaired else IDLE
                 due = time.monotonic() + (0 if recovery.is_busy else pause)
                 if bool(before) != bool(problems) or usable != recovery.usable:
                     self._drop_survey()
@@ -70,7 +73,7 @@ class Daemon:
             conditions.write(self._report, {"problems": problems, "servers": self._survey, "age": age})
             if is_asked:
                 os.unlink(self._report + RECOUNT)
-            time.sleep(BUSY if recovery.is_busy else TICK)
+            time.sleep(BUSY if recovery.is_busy or recovery.awaited else TICK)
         self._survey = None
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self._report)

@@ -42,7 +42,7 @@ class Recovery:
         """By node or server, and action: the time and the text of the last failure."""
         self._returned: dict[str, str] = {}
         """By node: `updated_at` at its return. A new stage sets that too, so only a change proves a report."""
-        self._listed: dict[str, tuple[float, object, list[Server]]] = {}
+        self._listed: dict[str, tuple[float, object, bool, list[Record]]] = {}
         self._calm_until = 0.0
         self._usable_since: dict[str, float] = {}
         """The nodes that can take servers."""
@@ -51,6 +51,8 @@ class Recovery:
         """The pings of these nodes are from before their fencing."""
         self.is_busy = self.is_moving = False
         """Whether the next round should follow at once, and whether evacuations are under way."""
+        self.awaited: list[Future[str]] = []
+        """Requests to fence devices. The next round should follow when one has ended."""
 
     @property
     def usable(self) -> set[str]:
@@ -59,7 +61,7 @@ class Recovery:
 
     def round(self) -> list[str]:
         """Takes the next step for each node. Returns a sentence about each that isn't healthy. Raises Failed."""
-        self.is_busy, self.is_moving, found = False, False, []
+        self.is_busy, self.is_moving, self.awaited, found = False, False, [], []
         services = {name: each for name, each in self._nova.services().items() if name in self._pings.missed}
         watched = {name: each for name, each in services.items() if not is_left_alone(each)}
         usable = (name for name, each in services.items() if (each["status"], each["state"]) == ("enabled", "up"))
@@ -198,8 +200,8 @@ class Recovery:
             if not self._may_try(name, action):
                 return False
             self._switching[name] = service["disabled_reason"], self._switch(name, action)
-        if not self._switching[name][1].done():
-            self.is_busy |= not self._error(name, action)
+        if not (request := self._switching[name][1]).done():
+            self.awaited += [] if self._error(name, action) else [request]
             return False
         self._errors.pop((name, action), None)
         if error := self._switching.pop(name)[1].result():
@@ -215,14 +217,15 @@ class Recovery:
     def _servers(self, name: str) -> list[Server]:
         """Reads the evacuations first, because Nova ends one after it has changed the server's host."""
         evacuations = self._nova.evacuations(name)
-        until, before, found = self._listed.get(name, (0, None, []))
+        ended = {key: [each["status"] not in stages.UNDER_WAY for each in own] for key, own in evacuations.items()}
+        until, before, is_shared, records = self._listed.get(name, (0, None, False, []))
+        is_moving = any(Server(each, is_shared, evacuations.get(each["id"], ())).under_way for each in records)
         # For each list of servers, Nova also asks Neutron. That would delay the evacuations.
-        if evacuations != before or time.monotonic() > until or not any(each.under_way for each in found):
-            own = (each for each in self._nova.servers(host=name) if each.get(HOST) == name)
+        if ended != before or time.monotonic() > until or not is_moving:
+            records = [each for each in self._nova.servers(host=name) if each.get(HOST) == name]
             is_shared = name in self._nova.with_trait(stages.SHARED_DISKS)
-            found = [Server(each, is_shared, evacuations.get(each["id"], ())) for each in own]
-            self._listed[name] = time.monotonic() + PAUSE, evacuations, found
-        return found
+            self._listed[name] = time.monotonic() + PAUSE, ended, is_shared, records
+        return [Server(each, is_shared, evacuations.get(each["id"], ())) for each in records]
 
 
 def _fenced(services: Mapping[str, Record]) -> list[str]:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from quorate.node.evacuation import properties
 from quorate.node.evacuation.nova import STATE, TASK, Record, age
-from quorate.node.evacuation.stages import CLAIM_LIMIT, CLAIMED, FAILED, NO_ROOM, REQUESTED, SUCCEEDED
+from quorate.node.evacuation.stages import CLAIM_LIMIT, CLAIMED, FAILED, NO_ROOM, SUCCEEDED, UNDER_WAY
 from quorate.node.interrupted import outcome
 
 LOCAL_TASKS = ("reboot", "image_")
@@ -39,7 +39,7 @@ class Server:
     @property
     def under_way(self) -> list[Record]:
         """The attempts for which another node may start it at any moment."""
-        return [each for each in self.attempts if each["status"] in (REQUESTED, CLAIMED)]
+        return [each for each in self.attempts if each["status"] in UNDER_WAY]
 
     @property
     def targets(self) -> set[str]:

@@ -19,6 +19,7 @@ SET = "openstack compute service set --disable --disable-reason '{}' {} nova-com
 
 REQUESTED, CLAIMED, FAILED, NO_ROOM, SUCCEEDED = "accepted", "pre-migrating", "failed", "error", ("done", "completed")
 """The states of Nova's record of an evacuation."""
+UNDER_WAY = (REQUESTED, CLAIMED)
 CLAIM_LIMIT = 60
 """Seconds after which an evacuation that has reached no target may be repeated."""
 OVERDUE = 12
