@@ -37,7 +37,12 @@ FILES = {
     "httpd.conf": "httpd.conf",
 }
 """The files of this folder, with their paths in the guest."""
-COMMAND_LINE = "console=ttyS0 no_timer_check quiet panic=5"
+QUICK = (
+    "mitigations=off cryptomgr.notests no5lvl nokaslr noreplace-smp init_on_alloc=0 lsm=capability "
+    "initcall_blacklist=jent_mod_init,tracer_init_tracefs,load_system_certificate_list,trace_eval_init"
+)
+"""Hardening, self-tests and tracing take a third of an emulated boot. This system has no secrets and no users."""
+COMMAND_LINE = f"console=ttyS0 no_timer_check quiet panic=5 {QUICK}"
 """An emulated processor can be too slow for the kernel's check of the timer, which would end in a panic."""
 LOADER = f"DEFAULT linux\nLABEL linux\nLINUX kernel\nINITRD initramfs\nAPPEND {COMMAND_LINE}\n"
 DISK_KIB = 24 * 1024
