@@ -14,13 +14,13 @@ from bench.deploy.trials import Trial
 from bench.shared import labs, results, rounds
 from bench.shared.place import Place
 
-from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.errors import QuorateError
 from quorate.hosts.waiting import until
 from quorate.lab import LabSpec
 from quorate.progress import Progress
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 
 EXAMPLE = "database.yaml"
 FOR_ANSIBLE = "python3-apt"

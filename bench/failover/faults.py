@@ -14,13 +14,13 @@ from bench.failover.configurations.quorate import WITH_APIS
 from bench.shared.client import NAME
 from bench.shared.place import Place
 
-from quorate.cli import drill_tools
 from quorate.drill.audit.phases import Signs, completed
 from quorate.drill.faults import FAULTS as DRILL_FAULTS
 from quorate.drill.faults import POWER_LOSS, Fault, Tools
 from quorate.drill.faults.fault import nothing_to_heal
 from quorate.drill.faults.targets import Target
 from quorate.drill.faults.wiring import wiring
+from quorate.drill.tools import of_site
 from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.site import Site
@@ -182,7 +182,7 @@ async def _with_address(place: Place, name: str) -> str:
 
 def tools(place: Place) -> Tools:
     """The tools for these faults."""
-    return dataclasses.replace(drill_tools.tools(place.site, place.hosts), processes=Programs(place.hosts))
+    return dataclasses.replace(of_site.tools(place.site, place.hosts), processes=Programs(place.hosts))
 
 
 def target(configuration: Configuration, place: Place, node: str) -> Target:

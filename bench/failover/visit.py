@@ -19,10 +19,10 @@ from bench.failover.trials import Injection
 from bench.shared import labs, results, rounds
 from bench.shared.place import Place
 
-from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.lab import LabSpec
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 
 APART = 70.0
 """Seconds between two trials of the same fault. A server that fails again sooner is in a crash loop, and Quorate leaves

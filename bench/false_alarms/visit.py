@@ -24,7 +24,6 @@ from bench.shared.client import SERVICE, client
 from bench.shared.place import Place
 from bench.shared.waiting import require
 
-from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.cluster.model import Use
 from quorate.drill.audit import journals
@@ -36,6 +35,7 @@ from quorate.drill.spec import REPAIR_LIMIT
 from quorate.errors import HostError, QuorateError
 from quorate.services.database import galera
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 
 EVERY = 3.0
 """Seconds from one pause to the next."""

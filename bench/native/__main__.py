@@ -12,12 +12,12 @@ from pathlib import Path
 
 from bench.shared import labs, rounds
 
-from quorate.cli.lab_spec import spec_of
 from quorate.cli.progress import progress
 from quorate.cli.signals import end_like_ctrl_c
 from quorate.errors import QuorateError
 from quorate.lab import image, kernel
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 
 CHROOT = """
 mount --options loop,ro,noload "$1" "$2"

@@ -6,11 +6,11 @@ import re
 import tempfile
 from pathlib import Path
 
-from quorate.cli.lab_spec import spec_of
 from quorate.lab import Nodes, guest
 from quorate.lab.command import in_parallel
 from quorate.lab.software import build_software
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 from tests import times
 
 from .conftest import CLUSTER_FILE, GALERA, REFERENCE

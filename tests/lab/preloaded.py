@@ -11,8 +11,7 @@ import tempfile
 from importlib import import_module
 from pathlib import Path
 
-from quorate.cli import clouds
-from quorate.site import Site
+from quorate.site import Site, clouds
 
 PROGRAMS = {"quorate": "quorate.cli.main", "openstack": "openstackclient.shell"}
 COMMANDS = ("status", "lab", "logs")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cluster.twin import twin
+from quorate.cluster.twins.twin import twin
 from tests.certificates import hand_in_public
 
 from . import test_ceph_cloud, test_key_manager

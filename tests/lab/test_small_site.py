@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.cluster.twin import twin
+from quorate.cluster.twins.twin import twin
 from quorate.credentials.secrets import Secrets
 from quorate.lab import Lab
 from tests.certificates import hand_in_public

@@ -11,8 +11,8 @@ import pytest
 from hypothesis import HealthCheck, settings
 from tests.programs import need
 
-from quorate.cluster import defaults
-from quorate.cluster.bmc import BMC_TIMEOUT, BMC_WAIT
+from quorate.cluster.filling import defaults
+from quorate.cluster.filling.bmc import BMC_TIMEOUT, BMC_WAIT
 from quorate.cluster.model import Bmc, Cluster, Database, Link, Network, Node, Objective, Services, Use
 
 # Debian leaves these folders out of an ordinary user's path; crm_simulate, mariadbd and haproxy are there.

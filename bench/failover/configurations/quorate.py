@@ -14,7 +14,7 @@ from bench.shared.place import Place
 from bench.shared.waiting import clear_failures, reach
 
 from quorate import live
-from quorate.cli import converge
+from quorate.cloud import applying
 from quorate.drill.audit import phases
 from quorate.drill.audit.phases import Signs
 from quorate.drill.faults import Fault
@@ -37,7 +37,7 @@ class Quorate:
 
     def set_up(self, site: Site, progress: Progress) -> None:
         """Does what `quorate apply` does."""
-        converge.converge(site, progress)
+        applying.apply(site, progress)
 
     def signs(self, site: Site) -> Signs:
         """The phases that a drill reports."""

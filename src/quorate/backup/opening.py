@@ -8,8 +8,8 @@ from cryptography.hazmat.primitives import serialization
 from quorate.backup.folders import Folder
 from quorate.backup.remotes import Remote
 from quorate.backup.targets import Target, Url
-from quorate.cluster import backup_places
-from quorate.cluster.backup_places import Place
+from quorate.cluster.keys import backup_places
+from quorate.cluster.keys.backup_places import Place
 from quorate.credentials.secrets import Secrets
 from quorate.errors import InputError
 from quorate.node.backups import rclone

@@ -6,6 +6,7 @@ backups. Instead, with a schedule, the commands that put new settings or keys to
 
 import asyncio
 
+from quorate import terminal
 from quorate.backup import catalogue, settings
 from quorate.backup.opening import open_target
 from quorate.backup.site import key_of
@@ -48,8 +49,8 @@ def is_outdated(site: Site) -> bool:
         return True
 
 
-def save_if_outdated(site: Site, shown: Progress) -> str:
-    """Sends changed settings to the schedule's target. Returns a warning if that fails, as the cluster still works."""
+def save_if_outdated(site: Site, shown: Progress) -> None:
+    """Sends changed settings to the schedule's target. A failure is only a warning, as the cluster still works."""
 
     async def send(target: Target) -> None:
         path = f"{site.cluster.name}{settings.SUFFIX}/{catalogue.new_name()}"
@@ -63,8 +64,7 @@ def save_if_outdated(site: Site, shown: Progress) -> str:
             (site.folder / SAVED).write_text(fingerprint)
         except (QuorateError, OSError) as error:
             what = f"the cluster file and its secrets weren't backed up: {error}"
-            return f"{what}. Solve this, then run `quorate apply`."
-    return ""
+            terminal.warn(f"{what}. Solve this, then run `quorate apply`.")
 
 
 def _fingerprint(site: Site) -> str:

@@ -8,44 +8,43 @@ import warnings
 from typing import Annotated
 
 import typer
-from rich.console import Console
-from rich.markup import escape
 
-from quorate import __version__
+from quorate import __version__, terminal
 from quorate.cli import outline
 from quorate.cli.signals import end_like_ctrl_c
 from quorate.errors import QuorateError
+from quorate.terminal.styled import Screen, red
 
 INTERRUPTED = 130
 MODULES = {
-    "discover": "discover",
-    "init": "cluster",
-    "show": "cluster",
-    "schema": "cluster",
-    "check": "check",
-    "explain": "explain",
-    "plan": "converge",
-    "apply": "converge",
-    "status": "status",
-    "audit": "audit",
-    "logs": "logs",
-    "serve": "monitoring",
-    "monitoring": "monitoring",
-    "maintain": "routine",
-    "move": "routine",
-    "restart": "routine",
-    "upgrade": "upgrade",
-    "verify": "verify",
-    "recover": "recover",
-    "clean": "clean",
-    "drill": "drill",
-    "demo": "demo",
-    "lab": "lab",
-    "keys": "keys",
-    "backup": "backup",
-    "restore": "restore",
-    "report": "report",
-    "examples": "examples",
+    "discover": "files.discover",
+    "init": "files.cluster",
+    "show": "files.cluster",
+    "schema": "files.cluster",
+    "check": "checking.check",
+    "explain": "checking.explain",
+    "plan": "changing.converge",
+    "apply": "changing.converge",
+    "status": "watching.status",
+    "audit": "watching.audit",
+    "logs": "watching.logs",
+    "serve": "watching.monitoring",
+    "monitoring": "watching.monitoring",
+    "maintain": "changing.routine",
+    "move": "changing.routine",
+    "restart": "changing.routine",
+    "upgrade": "changing.upgrade",
+    "verify": "testing.verify",
+    "recover": "changing.recover",
+    "clean": "changing.clean",
+    "drill": "testing.drill",
+    "demo": "testing.demo",
+    "lab": "testing.lab",
+    "keys": "changing.keys",
+    "backup": "backups.backup",
+    "restore": "backups.restore",
+    "report": "testing.report",
+    "examples": "files.examples",
 }
 """The module of this package that implements each command."""
 
@@ -74,7 +73,7 @@ def commands(wanted: str = "") -> typer.Typer:
 
 def _print_version(wanted: bool) -> None:
     if wanted:
-        print(f"quorate {__version__}")
+        terminal.out(f"quorate {__version__}")
         raise typer.Exit
 
 
@@ -88,7 +87,7 @@ def _options(
 
 def version() -> None:
     """Print the version."""
-    print(__version__)
+    terminal.out(__version__)
 
 
 def _is_completion() -> bool:
@@ -140,14 +139,13 @@ def main() -> None:
 
 
 def _show_interrupted() -> None:
-    print("Interrupted. Commands on the hosts may still finish. Run it again to continue.", file=sys.stderr)
+    terminal.note("Interrupted. Commands on the hosts may still finish. Run it again to continue.")
 
 
 def show(error: QuorateError) -> None:
     """Prints an error: location and problem, then the consequence and the remedy."""
-    console = Console(stderr=True, highlight=False, soft_wrap=True)
-    console.print(f"[red]Error:[/red] {escape(str(error))}")
+    Screen(stderr=True).print(red("Error:"), str(error))
     if error.means:
-        console.print(f"  This means: {escape(error.means)}")
+        terminal.note(f"  This means: {error.means}")
     if error.todo:
-        console.print(f"  To do: {escape(error.todo)}")
+        terminal.note(f"  To do: {error.todo}")

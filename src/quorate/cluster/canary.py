@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from datetime import timedelta
 
+from quorate.cluster.filling.worked import Worked
 from quorate.cluster.findings import Problem
+from quorate.cluster.keys.schema_base import Written
+from quorate.cluster.keys.values import CloudName, Period
 from quorate.cluster.model import Canary, Cluster
-from quorate.cluster.schema_base import Written
-from quorate.cluster.values import CloudName, Period
-from quorate.cluster.worked import Worked
 
 KEY = "canary"
 EVERY, TIMEOUT = timedelta(minutes=15), timedelta(minutes=5)

@@ -10,11 +10,11 @@ from typing import Annotated
 
 from pydantic import BeforeValidator
 
+from quorate.cluster.filling.worked import Worked
 from quorate.cluster.findings import Path, Problem, Severity, quoted
+from quorate.cluster.keys.schema_base import Written
+from quorate.cluster.keys.values import address, items, kind, text, wrong
 from quorate.cluster.model import CEPH, Ceph, Cluster
-from quorate.cluster.schema_base import Written
-from quorate.cluster.values import address, items, kind, text, wrong
-from quorate.cluster.worked import Worked
 
 POOLS = {"images": "images", "volumes": "volumes", "backups": "backups", "servers": "vms"}
 USERS = {"images": "glance", "volumes": "cinder", "backups": "cinder-backup", "servers": "cinder"}

@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 from datetime import timedelta
 
+from quorate.cluster.filling.worked import Worked
 from quorate.cluster.findings import Problem
+from quorate.cluster.keys.schema import WrittenCompute, WrittenObjective
 from quorate.cluster.model import Cluster, Evacuation, Objective
-from quorate.cluster.schema import WrittenCompute, WrittenObjective
-from quorate.cluster.worked import Worked
 
 PATH = ("services", "compute")
 OPTIONS = ("evacuate_after", "evacuate_at_most", "evacuate_impaired")

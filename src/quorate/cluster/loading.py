@@ -11,15 +11,15 @@ from dataclasses import dataclass
 from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
-from quorate.cluster import checks
-from quorate.cluster.defaults import work_out
-from quorate.cluster.document import Document, parse
+from quorate.cluster.checking import checks
+from quorate.cluster.filling.defaults import work_out
 from quorate.cluster.findings import Finding, Path, Problem, Severity, nearest, quoted, suggestion
+from quorate.cluster.keys.schema import MOST_NETWORKS, MOST_NODES, WrittenCluster, model_at
+from quorate.cluster.keys.values import kind
 from quorate.cluster.model import Cluster
-from quorate.cluster.schema import MOST_NETWORKS, MOST_NODES, WrittenCluster, model_at
-from quorate.cluster.short_forms import HOSTS, expand
-from quorate.cluster.syntax import joined_key, missing_space
-from quorate.cluster.values import kind
+from quorate.cluster.text.document import Document, parse
+from quorate.cluster.text.short_forms import HOSTS, expand
+from quorate.cluster.text.syntax import joined_key, missing_space
 
 DEFAULT = "default: "
 """The beginning of an origin that is no line of the file."""

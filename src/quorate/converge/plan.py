@@ -18,7 +18,7 @@ from quorate.steps.data import brokers, databases, encryption, identity, migrati
 from quorate.steps.data.first import ChooseFirst
 from quorate.steps.data.keys import WriteKeys
 from quorate.steps.data.migrations import Migrate
-from quorate.steps.host import paths, programs, users
+from quorate.steps.host import clocks, paths, programs, users
 from quorate.steps.host.files import WriteFile, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
@@ -37,8 +37,16 @@ from quorate.steps.pacemaker.cluster import (
 from quorate.steps.pacemaker.fence_devices import CheckFenceDevices
 from quorate.steps.removal import departed, departed_compute_nodes, leftovers
 from quorate.steps.step import Phase, Planned, Step, View
+from quorate.steps.storage.ceph_access import ceph_steps
 from quorate.steps.storage.replication import Adjust, Initialise
+from quorate.steps.storage.stores import store_steps
 from quorate.steps.storage.volumes import CreateGroup, CreateMetadata, CreateVolume, Zero
+
+
+def whole(cluster: Cluster, design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
+    """Every step of the controllers: those of the design, and those for the site's clocks and stores."""
+    own = (*map(clocks.InstallChrony, cluster.nodes), *steps(design, secret))
+    return (*own, *ceph_steps(cluster, own, secret), *store_steps(cluster, own))
 
 
 def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:

@@ -6,7 +6,7 @@ from functools import cached_property
 from ipaddress import IPv4Address, IPv4Network
 from itertools import chain
 
-from quorate.cluster.defaults import DATABASE_VIP
+from quorate.cluster.filling.defaults import DATABASE_VIP
 from quorate.cluster.interfaces import port
 from quorate.discovery.reading import Link, Machine
 from quorate.steps.obstacle import Obstacle

@@ -9,12 +9,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import count
 
-from quorate.cluster.checks import CERTIFICATES, LONGEST_FQDN
-from quorate.cluster.defaults import NETWORKS
-from quorate.cluster.document import scalar
+from quorate.cluster.checking.checks import CERTIFICATES, LONGEST_FQDN
+from quorate.cluster.filling.defaults import NETWORKS
+from quorate.cluster.keys.values import is_dns_name
 from quorate.cluster.loading import load
 from quorate.cluster.model import Use
-from quorate.cluster.values import is_dns_name
+from quorate.cluster.text.document import scalar
 from quorate.converge import obstacles
 from quorate.design import work_out
 from quorate.discovery import networks

@@ -9,8 +9,8 @@ from ipaddress import IPv4Address, IPv4Interface
 from pathlib import Path
 from typing import Any
 
-from quorate.cluster import values
 from quorate.cluster.findings import quoted
+from quorate.cluster.keys import values
 from quorate.converge.apply import raise_any
 from quorate.errors import HostError, InputError
 from quorate.hosts import Endpoint, Host, Hosts, bare

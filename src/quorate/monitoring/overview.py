@@ -9,13 +9,13 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from quorate import live
+from quorate.cloud import health
 from quorate.drill.prediction.recovery import time_budgets
 from quorate.drill.report import reading
 from quorate.errors import HostError, InputError
 from quorate.hosts import Hosts
 from quorate.live import effects, journal
 from quorate.live.effects import UNKNOWN, Effect
-from quorate.monitoring import health
 from quorate.proof.scheduler.transition import Action
 from quorate.site import Site
 

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from quorate.cluster.schema import ENGINES
+from quorate.cluster.keys.schema import ENGINES
 from quorate.hosts import Host
 from quorate.steps.host.packages import APT, INSTALL_TIMEOUT, NONINTERACTIVE
 

@@ -2,19 +2,22 @@
 
 own_files  the folders with a site's own files for services
 locks      locks for commands that must not run twice at once
+clouds     clouds.yaml for OpenStack clients
+lab_spec   the lab for a cluster file, and its start
+lab_bmcs   the BMCs and outlets of that lab
 """
 
-import sys
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import cached_property
 from pathlib import Path
 
+from quorate import terminal
 from quorate.cluster import loading
-from quorate.cluster.document import LARGEST
 from quorate.cluster.findings import Finding, Severity
 from quorate.cluster.loading import Loaded, read
 from quorate.cluster.model import Cluster
+from quorate.cluster.text.document import LARGEST
 from quorate.credentials import authority, derived, internal
 from quorate.credentials.authority import Authority, Settled
 from quorate.credentials.secrets import Secrets
@@ -98,7 +101,7 @@ class Site:
     def warn(self) -> None:
         """Prints the warnings about the cluster file."""
         for warning in self.warnings:
-            print(warning, file=sys.stderr)
+            terminal.note(warning)
 
     @property
     def folder(self) -> Path:

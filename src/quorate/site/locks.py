@@ -14,6 +14,7 @@ from concurrent.futures import Future
 from datetime import UTC, datetime
 from pathlib import Path
 
+from quorate import terminal
 from quorate.errors import Refused
 from quorate.hosts import lease
 from quorate.site import Site
@@ -88,5 +89,5 @@ def _holder(site: Site) -> lease.Holder:
 
 
 def _interrupt(holder: str) -> None:
-    print(f"Error: the lock of this command has expired. The cluster is now locked by {holder}.", file=sys.stderr)
+    terminal.note(f"Error: the lock of this command has expired. The cluster is now locked by {holder}.")
     signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)

@@ -1,5 +1,6 @@
 """`quorate verify`: runs Tempest, OpenStack's own integration tests, against a cloud.
 
+run             one run, from the preparation to the cleanup
 tempest         finds or installs Tempest
 selection       which tests run; `exclusions.txt` has those that don't, with the reasons
 preparation     creates the images and flavors for the tests, and asks the cloud for its features

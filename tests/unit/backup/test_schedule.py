@@ -23,7 +23,7 @@ from quorate.backup.catalogue import Backup
 from quorate.backup.opening import open_target
 from quorate.backup.signed import Unusable, seal, unseal
 from quorate.backup.targets import Target
-from quorate.cluster.backup_places import parse
+from quorate.cluster.keys.backup_places import parse
 from quorate.credentials import age
 from quorate.node.backups import installations
 from quorate.services.blocks.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT, VERIFIED_RESULT

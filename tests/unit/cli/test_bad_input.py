@@ -7,7 +7,8 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import cluster, converge
+from quorate.cli.changing import converge
+from quorate.cli.files import cluster
 from quorate.credentials.authority import Authority, certificates_of
 from quorate.errors import InputError
 from quorate.site import Site

@@ -8,7 +8,7 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import check
+from quorate.cli.checking import check
 from quorate.errors import InputError
 
 app = typer.Typer()

@@ -8,10 +8,10 @@ import typer
 from ruamel.yaml import YAML
 from typer.testing import CliRunner
 
-from quorate.cli import clouds, cluster
+from quorate.cli.files import cluster
 from quorate.errors import InputError
 from quorate.services.identity import ADMIN_SECRET
-from quorate.site import Site
+from quorate.site import Site, clouds
 
 app = typer.Typer()
 cluster.register(app)

@@ -7,7 +7,8 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import check, converge
+from quorate.cli.changing import converge
+from quorate.cli.checking import check
 from quorate.converge import Outcome
 from quorate.errors import HostError, InputError
 from quorate.lab import Lab

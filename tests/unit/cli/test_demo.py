@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from tests.unit.drill.test_verdict import ADDRESS, DATABASE, GOOD
 
-from quorate.cli import demo
+from quorate.cli.testing import demo
 from quorate.drill.server.first import ROW, FirstServer
 from quorate.errors import InputError
 from quorate.site import Site

@@ -8,18 +8,19 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from quorate.cli import drill, drill_sequences, drill_tools
-from quorate.cli.drill_options import Options
-from quorate.cli.lab_spec import spec_of
 from quorate.cli.main import commands
 from quorate.cli.site import Format
+from quorate.cli.testing import drill, drill_sequences
 from quorate.drill.faults import FAULTS
 from quorate.drill.report import model
+from quorate.drill.run.ordering import Options
 from quorate.drill.sequences import replay
 from quorate.drill.sequences.campaign import Attempt
+from quorate.drill.tools import of_site
 from quorate.errors import InputError, Refused
 from quorate.hosts import Hosts
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 
 
 def run(*words: str) -> Result:
@@ -46,11 +47,11 @@ def test_a_lab_has_what_every_fault_needs(tmp_path: Path) -> None:
     file, example = tmp_path / "lab.yaml", Path(__file__).parents[3] / "examples/lab.yaml"
     file.write_text(example.read_text().replace("  messaging:", "    backup: {to: /srv/backup}\n  messaging:"))
     site = Site.open(file)
-    here = drill_tools.tools(site, Hosts([]))
+    here = of_site.tools(site, Hosts([]))
     assert {name: fault.missing(here) for name, fault in FAULTS.items() if fault.safe and fault.missing(here)} == {}
     (site.folder / "lab").mkdir(parents=True)
     (site.folder / "lab/lab.json").write_text(f'{{"spec": {spec_of(site).model_dump_json()}}}')
-    lab = drill_tools.tools(site, Hosts([]))
+    lab = of_site.tools(site, Hosts([]))
     assert {name: fault.missing(lab) for name, fault in FAULTS.items() if fault.missing(lab)} == {}
     containers = dataclasses.replace(lab, in_containers=True)
     assert {"panic", "lying-disk", "memory-exhausted"} < {name for name in FAULTS if FAULTS[name].missing(containers)}

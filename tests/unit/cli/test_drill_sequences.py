@@ -7,13 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli import converge, drill_sequences
-from quorate.cli.drill_options import DEFAULTS
 from quorate.cli.site import Format
+from quorate.cli.testing import drill_sequences
+from quorate.cloud import applying
 from quorate.drill import report
 from quorate.drill.faults.targets import Target
 from quorate.drill.report.model import Result
 from quorate.drill.run import saved
+from quorate.drill.run.ordering import DEFAULTS
 from quorate.drill.run.saved import DrillStep
 from quorate.drill.sequences import campaign, replay
 from quorate.drill.sequences.campaign import Attempt
@@ -37,7 +38,7 @@ class Cluster:
         self.breaks, self.met, self.tries = breaks, list[str](), list[tuple[str, ...]]()
         monkeypatch.setattr(campaign, "attempt", self.attempt)
         monkeypatch.setattr(campaign, "ready_again", self.ready)
-        monkeypatch.setattr(converge, "converge", self.restore)
+        monkeypatch.setattr(applying, "apply", self.restore)
 
     async def ready(self, _drill: Drill, _say: Say) -> bool:
         return True

@@ -7,7 +7,8 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import cluster, keys
+from quorate.cli.changing import keys
+from quorate.cli.files import cluster
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import InputError
 from quorate.operations import rotation
@@ -35,7 +36,7 @@ def test_new_keys_are_saved_and_the_effect_is_printed(file: Path, monkeypatch: p
         return fresh
 
     monkeypatch.setattr(rotation, "revoke", revoke)
-    monkeypatch.setattr("quorate.cli.keys.only_one", contextlib.nullcontext)  # it would connect to the hosts
+    monkeypatch.setattr("quorate.cli.changing.keys.only_one", contextlib.nullcontext)  # it would connect to the hosts
     done = CliRunner().invoke(app, ["keys", "revoke", "--file", str(file)])
     assert done.exit_code == 0
     assert "all keys are new on a, b, c. Every user has to log in again." in done.stdout

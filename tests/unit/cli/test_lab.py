@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.lab import spec_of
+from quorate.cli.testing.lab import spec_of
 from quorate.lab.lab import _fixed
 from quorate.lab.network import bridges
 from quorate.site import Site

@@ -7,7 +7,8 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import check, cluster
+from quorate.cli.checking import check
+from quorate.cli.files import cluster
 from quorate.errors import InputError
 from quorate.site import Site, load
 from quorate.steps.host import files

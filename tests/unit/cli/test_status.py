@@ -10,11 +10,11 @@ from tests.unit.node.health.reports import SITE, conditions, healthy, result
 from typer.testing import CliRunner
 
 from quorate import live
-from quorate.cli import status
+from quorate.cli.watching import status
+from quorate.cloud import health
 from quorate.design import evacuation, monitoring
 from quorate.hosts.facts import HostState, SqlState
 from quorate.live.state import Broker, NodeState
-from quorate.monitoring import health
 from quorate.node.health.conditions import FILE
 
 NAMES, NODES = tuple(SITE.design.hosts), ("cmp1", "cmp2")

@@ -7,16 +7,16 @@ import pytest
 from lxml import etree
 from tests.programs import need
 
-from quorate.cli.lab_spec import spec_of
-from quorate.cluster import writing
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load, read
-from quorate.cluster.twin import twin
+from quorate.cluster.text import writing
+from quorate.cluster.twins.twin import twin
 from quorate.design import cib, secret_names, work_out
 from quorate.drill.prediction.forecast import Fate, predict
 from quorate.errors import InputError
 from quorate.hosts.pacemaker import PARSER
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 
 OUTLET = "{agent: fence_apc_snmp, options: {ip: %s, plug: 1, community: {secret: pdu}}}"
 A, B = OUTLET % "pdu-a", OUTLET % "pdu-b"

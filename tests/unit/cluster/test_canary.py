@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cluster import writing
 from quorate.cluster.loading import load
-from quorate.cluster.twin import twin
+from quorate.cluster.text import writing
+from quorate.cluster.twins.twin import twin
 from quorate.design import work_out
 from quorate.errors import InputError
 

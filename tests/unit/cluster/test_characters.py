@@ -4,7 +4,7 @@ import pytest
 
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load, read
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
 
 NAMES = {"\xa0": "no-break space", "\u200c": "non-joiner", "\u200d": "width joiner", "\xad": "soft hyphen"}
 FILE = """\

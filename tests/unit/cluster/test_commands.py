@@ -7,7 +7,7 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import cluster
+from quorate.cli.files import cluster
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load
 from quorate.credentials.secrets import Secrets

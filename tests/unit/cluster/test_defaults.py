@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cluster import writing
+from quorate.cluster.keys.schema import SHAPE
 from quorate.cluster.loading import load, read
 from quorate.cluster.model import Use
-from quorate.cluster.schema import SHAPE
+from quorate.cluster.text import writing
 from quorate.design import work_out
 from quorate.services.parts import Primitive
 

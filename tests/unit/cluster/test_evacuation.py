@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 
+from quorate.cloud import last_survey
 from quorate.cluster.loading import load, read
-from quorate.cluster.twin import twin
+from quorate.cluster.twins.twin import twin
 from quorate.design import evacuation, secret_names, work_out
 from quorate.errors import InputError
 from quorate.live.protection import Protection
-from quorate.monitoring import last_survey
 from quorate.proof.site_findings import findings
 from quorate.services import key_manager
 

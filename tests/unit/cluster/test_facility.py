@@ -4,10 +4,10 @@ from datetime import date, timedelta
 
 import pytest
 
-from quorate.cluster import writing
 from quorate.cluster.facility import Kind, Need
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load, read
+from quorate.cluster.text import writing
 
 FILE = """\
 cluster: lab

@@ -3,9 +3,9 @@
 import pytest
 
 from quorate.cluster.findings import ClusterFileError, Severity
+from quorate.cluster.keys.stores import IMAGE_FOLDER
 from quorate.cluster.loading import load, read
-from quorate.cluster.stores import IMAGE_FOLDER
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
 from quorate.services.image import MOUNT
 
 

@@ -9,11 +9,11 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from ruamel.yaml import YAML
 
-from quorate.cluster import writing
-from quorate.cluster.document import parse
 from quorate.cluster.findings import ClusterFileError
+from quorate.cluster.keys.schema import SHAPE
 from quorate.cluster.loading import load, read
-from quorate.cluster.schema import SHAPE
+from quorate.cluster.text import writing
+from quorate.cluster.text.document import parse
 
 LAUGHS = "a: &a [x, x, x, x, x, x, x, x, x]\n" + "".join(
     f"{b}: &{b} [{', '.join([f'*{a}'] * 9)}]\n" for a, b in zip("abcdefgh", "bcdefghi", strict=True)

@@ -8,9 +8,9 @@ from pathlib import Path
 import fastjsonschema
 import pytest
 
-from quorate.cluster.document import parse
 from quorate.cluster.loading import load
-from quorate.cluster.writing import spell
+from quorate.cluster.text.document import parse
+from quorate.cluster.text.writing import spell
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
 

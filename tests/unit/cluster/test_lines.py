@@ -4,9 +4,9 @@ import re
 
 import pytest
 
-from quorate.cluster.document import parse
 from quorate.cluster.findings import ClusterFileError, Severity
 from quorate.cluster.loading import read
+from quorate.cluster.text.document import parse
 
 SITE = """\
 cluster: site

@@ -3,8 +3,8 @@
 import pytest
 
 from quorate.cluster.findings import ClusterFileError
+from quorate.cluster.keys.schema import MOST_NODES
 from quorate.cluster.loading import load
-from quorate.cluster.schema import MOST_NODES
 
 NODES = "cluster: lab\nnodes: [ctl1, ctl2, ctl3]\n"
 SERVICE = "services: {database: }\n"

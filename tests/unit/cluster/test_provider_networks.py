@@ -5,7 +5,7 @@ import pytest
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load, read
 from quorate.cluster.model import Cluster, NetworkService
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
 
 CLOUD = """\
 cluster: cloud

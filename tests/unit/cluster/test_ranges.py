@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load, read
-from quorate.cluster.ranges import members
+from quorate.cluster.text.ranges import members
 
 HEAD = """\
 cluster: site

@@ -7,7 +7,7 @@ import pytest
 from quorate.cluster.facility import Facility
 from quorate.cluster.loading import load
 from quorate.cluster.model import Image
-from quorate.cluster.twin import twin
+from quorate.cluster.twins.twin import twin
 from quorate.errors import InputError
 
 EXAMPLES = Path(__file__).parents[3] / "examples"

@@ -1,8 +1,8 @@
 """The time-outs of the fence agent and of Pacemaker fit together."""
 
-from quorate.cluster import writing
 from quorate.cluster.loading import load, read
 from quorate.cluster.model import Cluster
+from quorate.cluster.text import writing
 from quorate.design import corosync as design_corosync
 from quorate.design import work_out
 from quorate.proof.evidence import corosync

@@ -11,8 +11,8 @@ from tests.unit.services.blueprints import text
 
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load, read
-from quorate.cluster.twin import twin
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
+from quorate.cluster.twins.twin import twin
 from quorate.design import work_out
 from quorate.design.firewall import RULES
 from quorate.design.paths import FILE as PATHS

@@ -5,7 +5,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli import drill_options
 from quorate.cluster.model import Cluster
 from quorate.design import Design, work_out
 from quorate.drill.audit.audit import Injection
@@ -13,6 +12,7 @@ from quorate.drill.audit.fencing import PowerRequest
 from quorate.drill.audit.journals import Entry, Journals
 from quorate.drill.faults import POWER_LOSS, Tools, power
 from quorate.drill.faults.targets import Target
+from quorate.drill.run import ordering
 from quorate.drill.spec import Drill
 from quorate.errors import InputError
 from quorate.hosts import Hosts
@@ -67,13 +67,13 @@ def test_an_unknown_service_cannot_be_probed(cluster: Cluster, design: Design) -
     ],
 )
 def test_rates(text: str, rates: dict[str, float]) -> None:
-    assert drill_options.rates(text, ["database", "image"]) == rates
+    assert ordering.rates(text, ["database", "image"]) == rates
 
 
 @pytest.mark.parametrize("text", ["fast", "database=", "0", "-1", "1e9", "nan", "database=x"])
 def test_invalid_rates(text: str) -> None:
     with pytest.raises(InputError, match="isn't a valid rate"):
-        drill_options.rates(text, ["database"])
+        ordering.rates(text, ["database"])
 
 
 def test_power_is_restored_in_order_and_only_where_it_is_off(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -15,7 +15,6 @@ from typing import Any
 
 import pytest
 from lxml import etree
-from rich.console import Console
 from tests.programs import need
 
 from quorate import live
@@ -36,6 +35,7 @@ from quorate.proof.evidence import designed, read
 from quorate.proof.scheduler import Scheduler
 from quorate.proof.scheduler.steps import RecoveryStep, recovery_steps
 from quorate.proof.services import of_design
+from quorate.terminal.styled import Screen
 
 from .test_phases import CUT, JOURNALS
 from .test_verdict import GOOD
@@ -169,7 +169,7 @@ def test_a_difference_breaks_the_drill_and_every_report_has_it() -> None:
     assert (document.course.steps[1].after, document.course.seconds) == ([0], [3.44, None])
     assert document.course.differences == verdict.broken
     seen = io.StringIO()
-    report.show(verdict, Console(file=seen, width=200))
+    report.show(verdict, Screen(file=seen, width=200))
     for text in (seen.getvalue(), " ".join(page.html([document]).split())):
         assert "fence ctl1 (3.4 s), promote database-drbd on ctl2 (not seen)" in text
 

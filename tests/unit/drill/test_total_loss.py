@@ -9,8 +9,7 @@ from pathlib import Path
 import pytest
 from tests.waiting import await_that
 
-from quorate.cli.drill_rebuilding import LabRebuilding
-from quorate.cli.lab import spec_of
+from quorate.cli.testing.lab import spec_of
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
 from quorate.drill.audit.audit import Audit, Injection
@@ -28,6 +27,7 @@ from quorate.drill.run.breaking import Measurement
 from quorate.drill.run.judging import judge
 from quorate.drill.run.preparation import PreparedDrill, parse_target
 from quorate.drill.spec import Drill
+from quorate.drill.tools.rebuilding import LabRebuilding
 from quorate.errors import InputError, QuorateError
 from quorate.hosts import Hosts
 from quorate.live.state import State

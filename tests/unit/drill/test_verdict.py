@@ -6,7 +6,6 @@ import json
 from typing import Any
 
 import pytest
-from rich.console import Console
 
 from quorate.drill import report
 from quorate.drill.audit.audit import Audit
@@ -20,6 +19,7 @@ from quorate.drill.clients.outage import Clients, Gap, Latency, Outage
 from quorate.drill.judgement.durability import NO_DATA, Holding
 from quorate.drill.judgement.replicas import Verify
 from quorate.drill.judgement.verdict import Promise, ServiceResult, Verdict
+from quorate.terminal.styled import Screen
 
 LEDGER = Ledger(5000, 2000, 3, 13, lost=(), never_sent=(), undecided=())
 CLIENTS = Clients(
@@ -216,7 +216,7 @@ def test_without_an_objective_for_downtime_no_write_may_be_lost_either() -> None
 @pytest.mark.parametrize("terminal", [True, False])
 def test_console_output(terminal: bool) -> None:
     out = io.StringIO()
-    report.show(GOOD, Console(file=out, force_terminal=terminal, width=140, color_system=None))
+    report.show(GOOD, Screen(file=out, force_terminal=terminal, width=140, color_system=None))
     text = out.getvalue()
     assert "10.10 ± 0.02 s" in text
     assert "identity" in text

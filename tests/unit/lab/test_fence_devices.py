@@ -19,18 +19,17 @@ from tests.unit.converge import settled
 from tests.waiting import await_that
 
 from quorate import node
-from quorate.cli import lab_bmcs
-from quorate.cli.lab_spec import spec_of
-from quorate.cluster import schema_bmc
+from quorate.cluster.keys import schema_bmc
 from quorate.cluster.loading import load
-from quorate.cluster.twin_bmcs import lab_outlet
+from quorate.cluster.twins.twin_bmcs import lab_outlet
 from quorate.converge import steps
 from quorate.design import cib, evacuation, work_out
 from quorate.errors import Refused
 from quorate.hosts.facts import CommandOutput
 from quorate.node.agents import fence_any
 from quorate.node.evacuation import power
-from quorate.site import Site
+from quorate.site import Site, lab_bmcs
+from quorate.site.lab_spec import spec_of
 from quorate.steps.host.files import write
 from quorate.steps.pacemaker.fence_devices import CheckFenceDevices
 

@@ -5,13 +5,13 @@ import shutil
 
 import pytest
 
-from quorate.cli.lab import SAVED_STATE
-from quorate.cli.lab_spec import spec_of
+from quorate.cli.testing.lab import SAVED_STATE
 from quorate.errors import InputError, LabError
 from quorate.lab import Lab, Nodes
 from quorate.lab.saved import FOLDER, SavedLab
 from quorate.lab.software import Software
 from quorate.site import Site
+from quorate.site.lab_spec import spec_of
 
 
 @pytest.fixture

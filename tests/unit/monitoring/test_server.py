@@ -12,8 +12,8 @@ from tests.unit.drill.report.test_page_in_chromium import look as look
 from tests.unit.live.test_reading import answers
 
 from quorate import live
+from quorate.cloud.health import Health
 from quorate.monitoring import overview, server
-from quorate.monitoring.health import Health
 from quorate.site import Site
 
 SITE = Site.open(Path(__file__).parents[3] / "examples/lab.yaml")

@@ -3,7 +3,7 @@
 import pytest
 
 from quorate.cluster.loading import load, read
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
 from quorate.design import work_out
 from quorate.proof.dependencies.topology import study
 

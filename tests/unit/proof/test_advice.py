@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from quorate.cli.check_output import verdict
+from quorate.cli.checking.check_output import verdict
 
 from .test_agents import group, primitives
 from .written import DATABASE, DEFAULTS, POWER, checked, written

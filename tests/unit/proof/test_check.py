@@ -9,7 +9,7 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import check
+from quorate.cli.checking import check
 from quorate.cluster.facility import Waiver
 from quorate.cluster.model import Cluster
 from quorate.errors import InputError

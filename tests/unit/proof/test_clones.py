@@ -9,7 +9,7 @@ import pytest
 import typer
 from typer.testing import CliRunner
 
-from quorate.cli import check
+from quorate.cli.checking import check
 from quorate.proof import services
 from quorate.proof.check import examine, failure_of, what_if
 from quorate.proof.evidence import Documents, Evidence, Text, read

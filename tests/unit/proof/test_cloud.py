@@ -4,7 +4,7 @@ import pytest
 
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
 from quorate.design import work_out
 from quorate.proof import unmanaged
 from quorate.proof.dependencies.damage import machine_graph

@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cluster import writing
+from quorate.cloud import last_survey
 from quorate.cluster.loading import load, read
+from quorate.cluster.text import writing
 from quorate.design import work_out
 from quorate.errors import InputError
-from quorate.monitoring import last_survey
 from quorate.node.health.conditions import Condition
 from quorate.proof.dependencies.damage import machine_graph
 from quorate.proof.dependencies.topology import study, what_if

@@ -6,7 +6,7 @@ import json
 import pytest
 from lxml import etree
 
-from quorate.cli import check_why
+from quorate.cli.checking import check_why
 from quorate.errors import InputError
 from quorate.proof.evidence import Documents, Text, read
 from quorate.proof.evidence.pacemaker import FOREVER

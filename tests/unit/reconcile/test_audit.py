@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from quorate.cli.audit import show
+from quorate.cli.watching.audit import show
 from quorate.reconcile import audit
 
 from . import simulated

@@ -1,7 +1,7 @@
 """The parts of a design that each OpenStack service adds."""
 
+from quorate.cluster.keys.schema import APIS
 from quorate.cluster.model import Cluster
-from quorate.cluster.schema import APIS
 from quorate.services import BLUEPRINTS
 from quorate.services.parts import Clone, File, Part
 

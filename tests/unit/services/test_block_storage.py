@@ -5,7 +5,7 @@ import pytest
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
 from quorate.services.block_storage import iscsi_targets
 from quorate.services.parts import Colocation, Order, Part, Reach
 

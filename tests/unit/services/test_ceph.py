@@ -4,7 +4,6 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.lab_spec import choose_nodes, spec_of
 from quorate.cluster.loading import load
 from quorate.design import secret_names, work_out
 from quorate.errors import InputError
@@ -13,6 +12,7 @@ from quorate.services import block_storage, network
 from quorate.services.blocks import ceph
 from quorate.services.compute import hypervisor
 from quorate.site import Site
+from quorate.site.lab_spec import choose_nodes, spec_of
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
 TEXT = (EXAMPLES / "cloud-ceph.yaml").read_text()

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from quorate.cluster.loading import load
-from quorate.cluster.twin import twin
-from quorate.cluster.writing import write
+from quorate.cluster.text.writing import write
+from quorate.cluster.twins.twin import twin
 from quorate.design import evacuation, work_out
 from quorate.services import compute
 from quorate.services.compute import hypervisor

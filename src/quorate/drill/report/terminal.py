@@ -3,10 +3,8 @@
 from collections.abc import Iterable, Sequence
 
 from rich import box
-from rich.console import Console, Group
-from rich.markup import escape
+from rich.console import Group
 from rich.table import Table
-from rich.text import Text
 
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.report.building import build
@@ -14,34 +12,35 @@ from quorate.drill.report.model import Report, Service
 from quorate.drill.report.remarks import details, remarks
 from quorate.drill.report.timeline import Moment, end_of_wait, moments
 from quorate.drill.report.wording import active_nodes, count, downtime, failed, latencies, objective, target
+from quorate.terminal.styled import Screen, dim, judged, line
 
 BAR = 40
 """The timeline's width in characters."""
 HEADINGS = ("fault", "service", "downtime", "acknowledged", "failed", "lost", "objective", "verdict")
 
 
-def show(verdict: Verdict, console: Console) -> None:
+def show(verdict: Verdict, console: Screen) -> None:
     """Prints a verdict."""
     report = build(verdict, {}, None)
     title = f"{report.fault} on {target(report)}: {report.result}"
     if console.is_terminal:
         # Without the end of the wait, which the conclusion has: it would leave no room for the phases before it.
         phases = [each for each in moments(report) if each.name != end_of_wait(report)]
-        console.print(Group("", Text(title), _table([report]), "After the fault:", _timeline(phases), ""))
+        console.print(Group("", title, _table([report]), "After the fault:", _timeline(phases), ""))
     else:
         _print(console, [title, *_lines(report)])
     _print(console, _conclusion(report))
 
 
-def show_series(verdicts: Sequence[Verdict], console: Console) -> None:
+def show_series(verdicts: Sequence[Verdict], console: Screen) -> None:
     """Prints several drills as one table, with the number of those that were kept."""
     console.print(_table([build(verdict, {}, None) for verdict in verdicts]))
     _print(console, [f"{sum(verdict.kept for verdict in verdicts)} of {len(verdicts)} drills kept."])
 
 
-def _print(console: Console, lines: Iterable[str]) -> None:
-    for line in lines:
-        console.print(line, markup=False, highlight=False, soft_wrap=True)
+def _print(console: Screen, lines: Iterable[str]) -> None:
+    for each in lines:
+        console.print(each)
 
 
 def _lines(report: Report) -> Iterable[str]:
@@ -89,8 +88,7 @@ def _table(reports: Sequence[Report]) -> Table:
         for number, (name, part) in enumerate(report.services.items()):
             fault = "" if number else f"{report.fault} on {target(report)}"
             *cells, verdict = _row(name, part)
-            colour = "green" if part.kept else "red"
-            table.add_row(*[*map(escape, (fault, *cells)), f"[bold {colour}]{verdict}[/]"][first:])
+            table.add_row(*(fault, *cells)[first:], judged(verdict, part.kept))
     return table
 
 
@@ -100,11 +98,11 @@ def _timeline(found: Sequence[Moment]) -> Table:
     start = 0.0
     for moment in found:
         if moment.seconds is None:
-            grid.add_row(f"  {escape(moment.name)}", "", "[dim]not seen[/dim]")
+            grid.add_row(f"  {moment.name}", "", dim("not seen"))
             continue
         left, right = round(start / end * BAR), round(moment.seconds / end * BAR)
         bar = " " * left + "━" * max(1, right - left)
-        grid.add_row(f"  {escape(moment.name)}", _seconds(moment), f"[cyan]{bar}[/cyan]")
+        grid.add_row(f"  {moment.name}", _seconds(moment), line(bar, style="cyan"))
         start = moment.seconds
     return grid
 

@@ -1,5 +1,6 @@
 """Running one drill.
 
+ordering      the options of a drill, and the drill for a site
 runner        the sequence of a drill, from its preparation to its verdict
 preparation   everything before the fault: checks, target, predictions, probes
 breaking      the fault and the recovery from it, under load

@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from quorate import __version__
-from quorate.cluster import writing
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
+from quorate.cluster.text import writing
 from quorate.drill.faults.targets import Target
 from quorate.drill.spec import Drill
 from quorate.errors import InputError

@@ -2,5 +2,6 @@
 
 cloud    requests of the administrator to all services, repeated while a service has trouble
 first    the server, with its image, networks, addresses and volume
+in_lab   that server in the lab of a site
 batch    further servers, requested during a fault
 """

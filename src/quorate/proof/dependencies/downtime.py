@@ -11,7 +11,7 @@ from datetime import timedelta
 from math import prod
 
 from quorate.cluster.facility import YEAR
-from quorate.cluster.schema import DEPENDS_ON
+from quorate.cluster.keys.schema import DEPENDS_ON
 from quorate.proof.dependencies.cutsets import CutSets
 from quorate.proof.dependencies.tree import BALANCED, Component, Tree
 from quorate.proof.dependencies.why import causes

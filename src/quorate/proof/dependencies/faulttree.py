@@ -34,6 +34,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Interface
 
 from quorate.cluster.facility import Kind, Need
+from quorate.cluster.keys.schema import DEPENDS_ON
 from quorate.cluster.model import (
     Api,
     BlockStorage,
@@ -46,7 +47,6 @@ from quorate.cluster.model import (
     Use,
     fronts,
 )
-from quorate.cluster.schema import DEPENDS_ON
 from quorate.design.model import Design
 from quorate.proof.dependencies.cutsets import cut_sets
 from quorate.proof.dependencies.hardware import Hardware

@@ -6,11 +6,11 @@ from datetime import timedelta
 from ipaddress import IPv4Address, IPv4Interface
 
 from quorate.cluster.facility import FacilityPart, Kind, Need, figures
-from quorate.cluster.facility_defaults import NAMED_BY
+from quorate.cluster.filling.facility_defaults import NAMED_BY
+from quorate.cluster.filling.provider_networks import PROVIDER_NETWORKS
 from quorate.cluster.findings import Path
+from quorate.cluster.keys.schema_facility import SECTIONS
 from quorate.cluster.model import Bmc, Cluster, FenceDevice, Host, Link, Use
-from quorate.cluster.provider_networks import PROVIDER_NETWORKS
-from quorate.cluster.schema_facility import SECTIONS
 from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.cutsets import Gate
 from quorate.proof.dependencies.tree import Component

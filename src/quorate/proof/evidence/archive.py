@@ -15,7 +15,7 @@ from functools import partial
 from pathlib import PurePosixPath
 from typing import IO
 
-from quorate.cluster.encoding import decode
+from quorate.cluster.text.encoding import decode
 from quorate.proof.evidence.documents import LARGEST, Documents, EvidenceError, Text
 from quorate.proof.evidence.drbd import with_included
 from quorate.proof.evidence.recognition import ZIP, Kind, kind_of, text

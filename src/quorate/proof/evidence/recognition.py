@@ -8,7 +8,7 @@ import lzma
 import re
 from typing import IO, cast
 
-from quorate.cluster.encoding import decode
+from quorate.cluster.text.encoding import decode
 from quorate.proof.evidence.documents import LARGEST, EvidenceError, Text
 
 _TAR = slice(257, 262)

@@ -11,7 +11,7 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from quorate.cluster import backup_places
+from quorate.cluster.keys import backup_places
 from quorate.cluster.model import Backup, Cluster, Database
 from quorate.services.blocks import backup_target
 from quorate.services.blocks.backup_target import SSH_HOSTS, SSH_KEY

@@ -5,7 +5,7 @@ Rclone reads them from environment variables. Paths in them may contain `$SECRET
 
 from collections.abc import Mapping
 
-from quorate.cluster.backup_places import Place
+from quorate.cluster.keys.backup_places import Place
 
 SSH_KEY, S3_ID, S3_SECRET = "backup-ssh-key", "backup-s3-id", "backup-s3-secret"
 SSH_HOSTS = "backup-ssh-hosts"

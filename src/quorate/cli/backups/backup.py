@@ -1,0 +1,172 @@
+"""`quorate backup`: protect the cloud's data against deletion and destruction."""
+
+import asyncio
+import dataclasses
+from typing import Any
+
+import typer
+from rich.table import Table
+
+from quorate import terminal
+from quorate.backup import attempts, catalogue, routine, verified
+from quorate.backup.catalogue import Backup, Rows, Unusable
+from quorate.backup.opening import open_target
+from quorate.backup.site import (
+    KEY,
+    alone,
+    choose,
+    key_of,
+    open_site,
+)
+from quorate.backup.targets import Target
+from quorate.cli.backups.backup_extract import extract
+from quorate.cli.backups.backup_site import From, Name, To, Yes, mention_lost, readable, rows_in
+from quorate.cli.progress import progress
+from quorate.cli.site import ClusterFile, Format, Output
+from quorate.errors import HostError, InputError
+from quorate.site import DEFAULT_FILE, Site
+from quorate.site.locks import locked
+from quorate.terminal.styled import Screen
+
+app = typer.Typer(invoke_without_command=True)
+
+
+def register(commands: typer.Typer) -> None:
+    """Adds the commands."""
+    commands.add_typer(app, name="backup")
+    app.command()(extract)
+
+
+@app.callback()
+def backup(
+    context: typer.Context,
+    to: To = None,
+    file: ClusterFile = DEFAULT_FILE,
+) -> None:
+    """Back up the databases, the images and the cluster file; or use one of the commands below.
+
+    The data leaves its node compressed and encrypted. Clients aren't interrupted.
+    """
+    if context.invoked_subcommand:
+        given = [name for name in ("to", "file") if _is_given(context, name)]
+        if given:
+            right = "file" if "file" in given else "to" if context.invoked_subcommand == "logs" else "from"
+            todo = f"Write `quorate backup {context.invoked_subcommand} --{right} ...`."
+            raise InputError(f"`--{given[0]}` belongs after `{context.invoked_subcommand}`", todo=todo)
+        return
+    make(open_site(file), to)
+
+
+def make(site: Site, to: str | None) -> None:
+    """Makes a backup, and prints where it is."""
+    if site.secrets.create([KEY]):
+        terminal.out(
+            f"New key: {site.secrets.path(KEY)}\n"
+            "Without it, the backups can't be decrypted. Keep a copy in another place, but not with the backups."
+        )
+    target, key = open_target(site, to), key_of(site)
+    site.enter()
+    with alone(site), attempts.recorded(site.folder):
+        made = asyncio.run(routine.make(site, target, key, progress()))
+    terminal.out(f"{target.folder / made.path}: {readable(made.size)}, all changes until {made.moment}")
+
+
+@app.command()
+def logs(to: To = None, file: ClusterFile = DEFAULT_FILE) -> None:
+    """Copy all changes since the last copy into the folder of the latest backup.
+
+    Run it every minute. Then `quorate restore --at` works even after the loss of all nodes.
+    """
+    site = open_site(file)
+    target, key = open_target(site, to), key_of(site)
+    site.enter()
+    with locked(site, "backup-logs.lock", "copy of the changes"):
+        latest, time = asyncio.run(routine.copy_changes(site, target, key))
+    terminal.out(f"{target.folder / latest.path}: all changes until {catalogue.moment(time)}")
+
+
+@app.command("list")
+def list_(file: ClusterFile = DEFAULT_FILE, source: From = None, output: Output = Format.TEXT) -> None:
+    """List the backups, oldest first. Exit status 1 if there is no usable one."""
+    site = open_site(file)
+    target, key = open_target(site, source), key_of(site)
+    found = list(asyncio.run(catalogue.read_all(target, site.cluster.name, key)).items())
+    if output is Format.JSON:
+        terminal.out_json([_as_json(*each) for each in found])
+    elif not found:
+        terminal.out(f"There is no backup of {site.cluster.name} in {target.folder}. `quorate backup` makes one.")
+    else:
+        table = Table("Backup", "Data until", "Size", "Restored", "Rows", box=None)
+        for name, each in found:
+            if isinstance(each, Backup):
+                rows = "-" if each.rows is None else str(rows_in(each.rows))
+                table.add_row(name, each.moment, readable(each.size), readable(each.used), rows)
+        Screen().print(table)
+        for name, each in found:
+            if isinstance(each, Unusable):
+                terminal.out(f"{name} can't be used: {each.what}")
+        mention_lost([each for _, each in found if isinstance(each, Backup)])
+    raise typer.Exit(0 if any(isinstance(each, Backup) for _, each in found) else 1)
+
+
+@app.command()
+def verify(name: Name = None, file: ClusterFile = DEFAULT_FILE, source: From = None) -> None:
+    """Restore a backup into a second server, check all tables and count their rows. The running database isn't used.
+
+    Exit status 0: the backup is good. 1: it isn't, or it couldn't be verified.
+    """
+    site = open_site(file)
+    target, key = open_target(site, source), key_of(site)
+    with verified.recorded(site.folder):
+        chosen, rows = _verify(site, target, name, key)
+    counted = "The row counts are those of the time of the backup." if chosen.rows is not None else ""
+    tables = sum(map(len, rows.values()))
+    terminal.out(
+        f"{chosen.name} is good: databases: {len(rows)}, tables: {tables}, rows: {rows_in(rows)}. {counted}".rstrip()
+    )
+
+
+def _verify(site: Site, target: Target, name: str | None, key: bytes) -> tuple[Backup, Rows]:
+    """Restores a backup into a second server, and returns its tables. Raises Unusable if it is damaged."""
+    chosen = asyncio.run(choose(site, target, name, key))
+    site.enter()
+    with alone(site):
+        rows, wrong = asyncio.run(routine.examine(site, target, chosen, key, progress()))
+    for line in wrong:
+        terminal.out(f"  {line}")
+    if wrong:
+        raise Unusable(
+            "this backup is damaged", where=str(target.folder / chosen.path), todo="Make another one: `quorate backup`."
+        )
+    return chosen, rows
+
+
+@app.command()
+def clean(yes: Yes = False, file: ClusterFile = DEFAULT_FILE) -> None:
+    """Delete what `restore` has left: replaced databases, and second servers. Shows them, and asks."""
+    site = open_site(file).enter()
+
+    with alone(site):
+        node, kept = asyncio.run(routine.replaced(site))
+        for name, size in kept.items():
+            terminal.out(f"  {name}: {readable(size)}")
+        if kept and not yes:
+            typer.confirm("Delete these replaced databases? They can't be restored", abort=True)
+        for name, result in asyncio.run(routine.clean(site, node, list(kept))):
+            if isinstance(result, HostError):
+                terminal.note(f"Second servers on {name} weren't deleted. {result}")
+            else:
+                terminal.out(f"Deleted the second server on {name}, {result}.")
+    terminal.out(f"Replaced databases deleted: {len(kept)}")
+
+
+def _as_json(name: str, found: Backup | Unusable) -> dict[str, Any]:
+    if isinstance(found, Unusable):
+        return {"name": name, "usable": False, "problem": found.what}
+    details = dataclasses.asdict(found)
+    return {"name": name, "usable": True, **{key: details[key] for key in ("time", "version", "size", "used", "rows")}}
+
+
+def _is_given(context: typer.Context, name: str) -> bool:
+    source = context.get_parameter_source(name)
+    return source is not None and source.name == "COMMANDLINE"

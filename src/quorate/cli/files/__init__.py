@@ -1,0 +1,6 @@
+"""The commands for the cluster file.
+
+discover  `discover`: a first cluster file from existing hosts
+cluster   `init` and `show`: create secrets, print the complete cluster file
+examples  `examples`: write example cluster files
+"""

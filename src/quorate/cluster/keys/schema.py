@@ -1,0 +1,375 @@
+"""The keys of the cluster file, as written. All are optional here.
+
+`values.py` checks single values, `defaults.py` fills in missing ones, and `checks.py` compares them with each other.
+"""
+
+from typing import Annotated, ClassVar, TypeVar, get_args
+
+from pydantic import BeforeValidator, Field, field_validator
+
+from quorate.cluster.canary import WrittenCanary
+from quorate.cluster.ceph import WrittenCeph, WrittenPools, WrittenUsers
+from quorate.cluster.findings import Path
+from quorate.cluster.keys.schema_base import Written
+from quorate.cluster.keys.schema_bmc import WrittenBmc, WrittenFenceDevice
+from quorate.cluster.keys.schema_facility import (
+    All,
+    Any,
+    Cards,
+    Place,
+    Waivers,
+    WrittenFacility,
+    WrittenPart,
+    WrittenPdu,
+    WrittenRack,
+    WrittenWaiver,
+)
+from quorate.cluster.keys.service_settings import Files, Folder, Literals, Options
+from quorate.cluster.keys.stores import Images, VolumeBackups, Volumes
+from quorate.cluster.keys.values import (
+    Address,
+    Addresses,
+    BackupAge,
+    BackupInterval,
+    BackupPlace,
+    Cidr,
+    Count,
+    CpuModel,
+    Days,
+    Device,
+    DiskTimeout,
+    Duration,
+    Endpoint,
+    Flag,
+    Fqdn,
+    Interface,
+    Interfaces,
+    Login,
+    LostWrites,
+    MemberTimeout,
+    Memory,
+    Mtu,
+    Name,
+    Names,
+    Port,
+    Processes,
+    Region,
+    Replicas,
+    Silence,
+    Size,
+    Subnets,
+    Token,
+    Uses,
+    VlanRanges,
+    Zone,
+    word,
+)
+
+MOST_NODES = 32
+MOST_NETWORKS = 8
+"""The limit of knet: KNET_MAX_LINK in libknet.h."""
+
+
+class WrittenNetwork(Written):
+    """One network."""
+
+    cidr: Cidr = None
+    uses: Uses = None
+    vip: Address = None
+    link: Annotated[str | None, BeforeValidator(word("ethernet", "infiniband"))] = None
+    gateway: Any = None
+    fqdn: Fqdn = None
+    mtu: Mtu = None
+    subnets: Subnets = None
+
+
+class WrittenLink(Written):
+    """A host's link to a network."""
+
+    address: Address = None
+    nic: Interfaces = None
+    via: Any = None
+
+
+class WrittenHost(Written):
+    """What controllers and compute nodes have in common."""
+
+    links: dict[str, WrittenLink] = Field(default_factory=dict)
+    bmc: WrittenBmc = WrittenBmc()
+    rack: Place = None
+    power: Any = None
+    needs: All = None
+    cards: Cards = None
+    mtbf: Duration = None
+    mttr: Duration = None
+
+
+class WrittenNode(WrittenHost):
+    """One controller."""
+
+    data: Device = None
+
+
+class WrittenGroup(WrittenHost):
+    """What several compute nodes have in common."""
+
+    availability_zone: Zone = None
+    cpu_model: CpuModel = None
+    reserved_memory: Memory = None
+    settings: Files = None
+
+
+class WrittenComputeNode(WrittenGroup):
+    """One compute node."""
+
+    group: Name = None
+
+
+class WrittenBackup(Written):
+    """The backups of the database."""
+
+    to: BackupPlace = None
+    endpoint: Endpoint = None
+    region: Region = None
+    every: BackupInterval = None
+    keep: BackupAge = None
+
+
+class WrittenDatabase(Written):
+    """The database service."""
+
+    engine: Annotated[str | None, BeforeValidator(word("mariadb"))] = None
+    replicated_by: Annotated[str | None, BeforeValidator(word("drbd", "galera"))] = None
+    on: Replicas = None
+    arbitrator: Name = None
+    member_timeout: MemberTimeout = None
+    size: Size = None
+    vip: Address = None
+    port: Port = None
+    backup: WrittenBackup | None = None
+    settings: Options = None
+
+
+class WrittenMessaging(Written):
+    """The message broker."""
+
+    engine: Annotated[str | None, BeforeValidator(word("rabbitmq"))] = None
+    replicated_by: Annotated[str | None, BeforeValidator(word("quorum", "drbd"))] = None
+    on: Names = None
+    size: Size = None
+    vip: Address = None
+    port: Port = None
+    settings: Options = None
+
+
+class WrittenApi(Written):
+    """What all services behind the front have."""
+
+    ENGINE: ClassVar[str]
+    NEEDS: ClassVar[tuple[str, ...]]
+    """The services that it needs."""
+
+    engine: str | None = None
+    on: Names = None
+    settings: Files = None
+    files: Folder = None
+
+    @field_validator("engine", mode="before")
+    @classmethod
+    def _only_engine(cls, value: object) -> object:
+        return word(cls.ENGINE)(value)
+
+
+class WrittenIdentity(WrittenApi):
+    """Identity."""
+
+    ENGINE, NEEDS = "keystone", ("database",)
+
+
+class WrittenImage(WrittenApi):
+    """Image."""
+
+    ENGINE, NEEDS = "glance", ("database", "identity")
+    store: Images = None
+    size: Size = None
+
+
+class WrittenPlacement(WrittenApi):
+    """Placement."""
+
+    ENGINE, NEEDS = "placement", ("database", "identity")
+
+
+class WrittenCompute(WrittenApi):
+    """Compute's control plane."""
+
+    ENGINE, NEEDS = "nova", ("database", "messaging", "identity", "image", "placement")
+    disks: Annotated[str | None, BeforeValidator(word("local", "ceph"))] = None
+    evacuate: Flag = None
+    evacuate_after: Silence = None
+    evacuate_at_most: Count = None
+    evacuate_impaired: Flag = None
+    move_encrypted: Flag = None
+    processes: Processes = None
+    max_processes: Processes = None
+
+
+class WrittenProviderNetwork(Written):
+    """A physical network for servers and routers."""
+
+    nic: Interface = None
+    on: Names = None
+    nics: dict[str, Interface] = Field(default_factory=dict)
+    vlans: VlanRanges = None
+    mtu: Mtu = None
+    via: Any = None
+    switches: dict[str, Any] = Field(default_factory=dict)
+
+
+class WrittenNetworkService(WrittenApi):
+    """The Network service, not one of the networks between the nodes."""
+
+    ENGINE, NEEDS = "neutron", ("database", "messaging", "identity")
+    provider_networks: dict[str, WrittenProviderNetwork] = Field(default_factory=dict)
+    gateways: Names = None
+    resolvers: Addresses = None
+    processes: Processes = None
+    max_processes: Processes = None
+
+
+class WrittenBlockStorage(WrittenApi):
+    """Block storage."""
+
+    ENGINE, NEEDS = "cinder", ("database", "messaging", "identity")
+    store: Volumes = None
+    size: Size = None
+    vip: Address = None
+    backup: VolumeBackups = None
+
+
+class WrittenOrchestration(WrittenApi):
+    """Orchestration."""
+
+    ENGINE, NEEDS = "heat", ("database", "messaging", "identity")
+
+
+class WrittenKeyManager(WrittenApi):
+    """The key manager."""
+
+    ENGINE, NEEDS = "barbican", ("database", "identity")
+
+
+class WrittenLoadBalancer(WrittenApi):
+    """Load balancers."""
+
+    ENGINE, NEEDS = "octavia", ("database", "identity", "network")
+
+
+class WrittenDashboard(WrittenApi):
+    """The dashboard."""
+
+    ENGINE, NEEDS = "horizon", ("identity",)
+    settings: Literals = None
+
+
+T = TypeVar("T")
+Declared = Annotated[T | None, BeforeValidator(lambda body: {} if body is None else body)]
+"""A service is declared by its key alone, as in `database:`."""
+
+
+class WrittenServices(Written):
+    """The services."""
+
+    database: Declared[WrittenDatabase] = None
+    messaging: Declared[WrittenMessaging] = None
+    identity: Declared[WrittenIdentity] = None
+    image: Declared[WrittenImage] = None
+    placement: Declared[WrittenPlacement] = None
+    compute: Declared[WrittenCompute] = None
+    network: Declared[WrittenNetworkService] = None
+    block_storage: Declared[WrittenBlockStorage] = Field(default=None, alias="block-storage")
+    orchestration: Declared[WrittenOrchestration] = None
+    key_manager: Declared[WrittenKeyManager] = Field(default=None, alias="key-manager")
+    load_balancer: Declared[WrittenLoadBalancer] = Field(default=None, alias="load-balancer")
+    dashboard: Declared[WrittenDashboard] = None
+
+    def apis(self) -> dict[str, WrittenApi]:
+        """The declared services behind the front, by name."""
+        return {key: body for key, (_, body) in zip(self.keys(), self, strict=True) if isinstance(body, WrittenApi)}
+
+
+_SECTIONS = {field.alias or name: get_args(field.annotation)[0] for name, field in WrittenServices.model_fields.items()}
+APIS: dict[str, type[WrittenApi]] = {key: each for key, each in _SECTIONS.items() if issubclass(each, WrittenApi)}
+ENGINES = {key: each.ENGINE for key, each in APIS.items()}
+DEPENDS_ON = {key: each.NEEDS for key, each in APIS.items()}
+
+
+class WrittenObjective(Written):
+    """The objective of a service."""
+
+    downtime: Duration = None
+    lost_writes: LostWrites = None
+    per_year: Duration = None
+
+
+class WrittenCluster(Written):
+    """The whole file. Its short forms have been expanded before (`short_forms`, `ranges`)."""
+
+    cluster: Name = None
+    nodes: Annotated[dict[str, WrittenNode], Field(max_length=MOST_NODES)] | None = None
+    compute_nodes: dict[str, WrittenComputeNode] = Field(default_factory=dict, alias="compute-nodes")
+    compute_groups: dict[str, WrittenGroup] = Field(default_factory=dict, alias="compute-groups")
+    region: Region = None
+    ssh_user: Login = None
+    metrics_port: Port = None
+    purge_after: Days = None
+    networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
+    token: Token = None
+    disk_timeout: DiskTimeout = None
+    ceph: Declared[WrittenCeph] = None
+    services: WrittenServices = WrittenServices()
+    canary: Declared[WrittenCanary] = None
+    objectives: dict[str, WrittenObjective] = Field(default_factory=dict)
+    facility: WrittenFacility = WrittenFacility()
+    waivers: Waivers = ()
+
+
+SHAPE: dict[tuple[str, ...], type[Written]] = {
+    (): WrittenCluster,
+    ("nodes", "NODE"): WrittenNode,
+    ("nodes", "NODE", "links", "NETWORK"): WrittenLink,
+    ("nodes", "NODE", "bmc"): WrittenBmc,
+    ("nodes", "NODE", "bmc", "outlets", "OUTLET"): WrittenFenceDevice,
+    ("compute-nodes", "NODE"): WrittenComputeNode,
+    ("compute-nodes", "NODE", "links", "NETWORK"): WrittenLink,
+    ("compute-nodes", "NODE", "bmc"): WrittenBmc,
+    ("compute-nodes", "NODE", "bmc", "outlets", "OUTLET"): WrittenFenceDevice,
+    ("networks", "NETWORK"): WrittenNetwork,
+    ("ceph",): WrittenCeph,
+    ("ceph", "pools"): WrittenPools,
+    ("ceph", "users"): WrittenUsers,
+    ("services",): WrittenServices,
+    **{("services", key): section for key, section in _SECTIONS.items()},
+    ("services", "database", "backup"): WrittenBackup,
+    ("services", "network", "provider_networks", "NETWORK"): WrittenProviderNetwork,
+    ("canary",): WrittenCanary,
+    ("objectives", "SERVICE"): WrittenObjective,
+    ("facility",): WrittenFacility,
+    ("facility", "racks", "RACK"): WrittenRack,
+    ("facility", "racks", "RACK", "pdus", "PDU"): WrittenPdu,
+    ("facility", "KIND", "PART"): WrittenPart,
+    ("waivers", "WAIVER"): WrittenWaiver,
+}
+"""Every section of the file with its own keys. Words in capitals stand for names that the user chooses."""
+
+
+def model_at(path: Path) -> type[Written]:
+    """The model of the section at a path of the file."""
+    if path[:1] == ("compute-groups",):
+        return model_at(("compute-nodes", *path[1:])) if path[2:] else WrittenGroup
+    return next(
+        model
+        for pattern, model in SHAPE.items()
+        if len(pattern) == len(path)
+        and all(word == key or word.isupper() for word, key in zip(pattern, path, strict=True))
+    )

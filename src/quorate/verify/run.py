@@ -1,0 +1,96 @@
+"""One run of Tempest: the preparation of the cloud, the tests, and the cleanup."""
+
+import shutil
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from quorate.drill.server import cloud, in_lab
+from quorate.drill.server.first import System
+from quorate.errors import LabError, Refused
+from quorate.lab import guest
+from quorate.live import read, unmet
+from quorate.progress import Progress
+from quorate.services.identity import ADMIN_SECRET
+from quorate.site import Site
+from quorate.verify import configuration, leftovers, preparation
+from quorate.verify.results import Outcome, Result
+from quorate.verify.running import CONFIGURATION, Workers
+
+APIS = (*in_lab.APIS, "placement")
+
+
+@dataclass
+class Run:
+    """One run of Tempest."""
+
+    site: Site
+    workers: Workers
+    shown: Progress
+    results: list[Result] = field(default_factory=list)
+    remaining: list[str] = field(default_factory=list)
+    """What couldn't be deleted, each a sentence."""
+    has_begun: bool = False
+
+    async def test(self, tests: Sequence[str], image: System | str | None, workers: int) -> None:
+        """Prepares the cloud, runs the tests, and cleans up, also after an interruption. Raises QuorateError."""
+        site = self.site
+        await _require_ready(site)
+        apis = {name: site.design.services[name] for name in APIS if name in site.design.services}
+        password, authority = site.secrets.read(ADMIN_SECRET).decode(), site.authority.ca
+        settings = self.workers.folder / CONFIGURATION
+        async with cloud.connected(apis, password, authority, self.shown, "The run isn't complete.") as connected:
+            try:
+                with connected.phase("Prepare the cloud"):
+                    facts = await preparation.prepare(connected, apis, image, in_lab.outside(site))
+                folder, public_ca = self.workers.folder, self.workers.authority
+                settings.write_text(configuration.text(site.cluster, facts, password, public_ca, folder))
+                await self._run(tests, workers)
+            finally:
+                settings.unlink()
+                with connected.phase("Clean up"):
+                    self.remaining = await leftovers.delete(connected, apis)
+
+    async def _run(self, tests: Sequence[str], workers: int) -> None:
+        total, self.has_begun = len(tests) + len(self.results), True
+        with self.shown.phase(f"Run {len(tests)} tests") as say:
+
+            def report(result: Result) -> None:
+                self.results.append(result)
+                if result.outcome is not Outcome.SKIPPED:
+                    name = result.name.removeprefix("tempest.api.")
+                    cause = result.cause and f": {result.cause}"
+                    say(f"{len(self.results)}/{total} {result.outcome}: {name}  {result.seconds:.1f} s{cause}")
+
+            await self.workers.run(tests, workers, report)
+
+
+async def _require_ready(site: Site) -> None:
+    async with site.hosts() as hosts:
+        missing = unmet(site.design, await read(hosts, site.design))
+    if missing:
+        raise Refused(
+            f"the cluster isn't ready: {missing[0]}",
+            where=str(site.path),
+            means="Tests could fail for this reason alone.",
+            todo="`quorate status` shows everything that is missing.",
+        )
+
+
+def empty_folder(site: Site) -> Path:
+    """The folder for Tempest's configuration and logs. Listing the tests needs no setting."""
+    folder = site.folder / "verify"
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir(mode=0o700)
+    (folder / CONFIGURATION).touch(mode=0o600)
+    return folder
+
+
+def small_guest(shown: Progress) -> System:
+    """The system of the lab's first server. Raises LabError."""
+    try:
+        with shown.phase("System for servers"):
+            return System(guest.build().disk, guest.MEMORY)
+    except LabError as error:
+        error.todo = f"Name a small public image of the cloud with --image. Or: {error.todo}"
+        raise
