@@ -83,7 +83,7 @@ class Site:
 
     def quorate(self, *words: str, status: int | None = 0, timeout: float = 1200) -> subprocess.CompletedProcess[str]:
         """Runs `quorate WORDS` and checks its exit status."""
-        argv = [QUORATE, *words, "--file", self.file]
+        argv = [QUORATE, *words, *["--verbose"] * (words[0] == "drill"), "--file", self.file]
         if words[0] in preloaded.COMMANDS:
             done = preloaded.run(argv, timeout)
         else:

@@ -37,7 +37,7 @@ def drill(site: Site, remote: Site, *words: str) -> "subprocess.Popen[str]":
     """Begins a drill with that file, in the network of the nodes."""
     outside: list[str | Path] = [QUORATE, "lab", "run", "--file", site.file, "--", QUORATE, "drill"]
     return subprocess.Popen(
-        [*outside, *words, "--quick", "--file", remote.file],
+        [*outside, *words, "--quick", "--verbose", "--file", remote.file],
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,

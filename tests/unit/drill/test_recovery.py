@@ -169,7 +169,7 @@ def test_a_difference_breaks_the_drill_and_every_report_has_it() -> None:
     assert (document.course.steps[1].after, document.course.seconds) == ([0], [3.44, None])
     assert document.course.differences == verdict.broken
     seen = io.StringIO()
-    report.show(verdict, Screen(file=seen, width=200))
+    report.show(verdict, Screen(file=seen, width=200), verbose=True)
     for text in (seen.getvalue(), " ".join(page.html([document]).split())):
         assert "fence ctl1 (3.4 s), promote database-drbd on ctl2 (not seen)" in text
 

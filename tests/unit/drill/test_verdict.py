@@ -216,7 +216,7 @@ def test_without_an_objective_for_downtime_no_write_may_be_lost_either() -> None
 @pytest.mark.parametrize("terminal", [True, False])
 def test_console_output(terminal: bool) -> None:
     out = io.StringIO()
-    report.show(GOOD, Screen(file=out, force_terminal=terminal, width=140, color_system=None))
+    report.show(GOOD, Screen(file=out, force_terminal=terminal, width=140, color_system=None), verbose=True)
     text = out.getvalue()
     assert "10.10 ± 0.02 s" in text
     assert "identity" in text
@@ -224,10 +224,17 @@ def test_console_output(terminal: bool) -> None:
     assert "The cluster was ready again within 19.4 s after the fault was healed (at 41.0 s)." in text
     assert "ctl1 was fenced through its BMC: `on` from 10.29.0.12 after 2.00 s." in text
     assert "kernel panic on ctl1 after 0.20 s, caused by the fault itself" in text
-    holders = "Host of database-address, from ARP: 02:51:00:00:01:00 until 0.10 s."
-    assert (holders in text) is not terminal, "on a terminal the details are left to the page"
+    assert "Host of database-address, from ARP: 02:51:00:00:01:00 until 0.10 s." in text
     assert "Not checked whether two hosts use front-address: no raw socket." in text
     assert "kept" in text
+
+
+def test_by_default_only_the_verdict_and_its_reasons_are_printed() -> None:
+    out, broken = io.StringIO(), with_flaw("services.database.holding.verify", None)
+    report.show(broken, Screen(file=out))
+    title, *rest, last = out.getvalue().splitlines()
+    assert title.endswith(": broken") and last.startswith("The drill took")
+    assert rest[len(broken.services) :] == [f"Broken: {each}." for each in broken.broken]
 
 
 def test_json() -> None:

@@ -115,6 +115,9 @@ def drill(
         int, typer.Option("--servers", min=0, max=200, help="In a lab: request this many new servers during the fault.")
     ] = 0,
     listing: Annotated[bool, typer.Option("--list", help="Print all faults and exit.")] = False,
+    verbose: Annotated[
+        bool, typer.Option("--verbose", "-v", help="Also print the timeline and the observations of the report.")
+    ] = False,
 ) -> None:
     """Inject a fault while clients write, and measure the outage and lost writes.
 
@@ -154,6 +157,7 @@ def drill(
         servers=servers,
         during=during,
         one_out=one_out,
+        verbose=verbose,
     )
     chosen = options.fault(fault) if fault else None
     site = Site.open(file)
@@ -217,7 +221,7 @@ def run_drills(
         verdicts: list[Verdict] = []
         async with ordering.ordered(site, options, options.fault(fault), on) as ordered:
             async for verdict in runner.repeat(ordered, count, Silent() if quiet else progress()):
-                report.show(verdict, console)
+                report.show(verdict, console, verbose=options.verbose)
                 verdicts.append(verdict)
         return verdicts
 
@@ -243,7 +247,7 @@ def run_all(
                 raise InputError(f"{fault} has no usual target in this cluster", todo="name one with `--on`")
             async for each in campaign.run(first, programme, Silent() if quiet else progress()):
                 if each.verdict:
-                    report.show(each.verdict, console)
+                    report.show(each.verdict, console, verbose=options.verbose)
                 else:
                     console.print(f"{each.fault} on {each.on}: {each.why}")
                 held.append(each)

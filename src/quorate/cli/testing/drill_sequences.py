@@ -76,7 +76,7 @@ class _SeriesRunner:
 
     def _show(self, held: Attempt) -> None:
         if held.verdict:
-            report.show(held.verdict, self.console)
+            report.show(held.verdict, self.console, verbose=self._options.verbose)
         else:
             self.console.print(f"{held.fault} on {held.on}: {held.why}")
 

@@ -1,4 +1,4 @@
-"""A verdict on the console: tables and a timeline on a terminal, plain lines with all details elsewhere."""
+"""A verdict on the console: tables and a timeline on a terminal, plain lines elsewhere."""
 
 from collections.abc import Iterable, Sequence
 
@@ -19,17 +19,25 @@ BAR = 40
 HEADINGS = ("fault", "service", "downtime", "acknowledged", "failed", "lost", "objective", "verdict")
 
 
-def show(verdict: Verdict, console: Screen) -> None:
-    """Prints a verdict."""
+def show(verdict: Verdict, console: Screen, *, verbose: bool = False) -> None:
+    """Prints a verdict with its reasons. With `verbose`, also the timeline and all observations."""
     report = build(verdict, {}, None)
     title = f"{report.fault} on {target(report)}: {report.result}"
     if console.is_terminal:
-        # Without the end of the wait, which the conclusion has: it would leave no room for the phases before it.
-        phases = [each for each in moments(report) if each.name != end_of_wait(report)]
-        console.print(Group("", title, _table([report]), "After the fault:", _timeline(phases), ""))
+        console.print(Group("", title, _table([report])))
     else:
-        _print(console, [title, *_lines(report)])
-    _print(console, _conclusion(report))
+        _print(console, [title, *_rows(report)])
+    if verbose and console.is_terminal:
+        # Without the end of the wait, which the remarks have: it would leave no room for the phases before it.
+        phases = [each for each in moments(report) if each.name != end_of_wait(report)]
+        console.print(Group("After the fault:", _timeline(phases), ""))
+    elif verbose:
+        _print(console, _moments(report))
+    if verbose:
+        latency = (f"Latency of {name}: {latencies(part)}." for name, part in report.services.items())
+        _print(console, [*latency, *details(report), *remarks(report)])
+    _print(console, (f"Broken: {sentence}." for sentence in report.broken))
+    console.print(f"The drill took {report.seconds:.0f} s. Report and records: {report.folder}")
 
 
 def show_series(verdicts: Sequence[Verdict], console: Screen) -> None:
@@ -43,23 +51,16 @@ def _print(console: Screen, lines: Iterable[str]) -> None:
         console.print(each)
 
 
-def _lines(report: Report) -> Iterable[str]:
-    """The table and the timeline as plain lines, and the details that a terminal leaves to the page."""
+def _rows(report: Report) -> Iterable[str]:
     for name, part in report.services.items():
         cells = zip(HEADINGS[1:], _row(name, part), strict=True)
         yield "; ".join(f"{heading}: {cell}" for heading, cell in cells)
+
+
+def _moments(report: Report) -> Iterable[str]:
     for moment in moments(report):
         evidence = "not seen" if moment.seconds is None else ": ".join(filter(None, (moment.node, moment.evidence)))
         yield f"  {_seconds(moment)}  {moment.name}  {evidence}".rstrip()
-    for name, part in report.services.items():
-        yield f"Latency of {name}: {latencies(part)}."
-    yield from details(report)
-
-
-def _conclusion(report: Report) -> Iterable[str]:
-    yield from remarks(report)
-    yield from (f"Broken: {sentence}." for sentence in report.broken)
-    yield f"The drill took {report.seconds:.0f} s. Report and records: {report.folder}"
 
 
 def _row(name: str, part: Service) -> list[str]:
