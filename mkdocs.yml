@@ -39,6 +39,7 @@ nav:
       - verify.md
   - Reference:
       - support.md
+      - commands.md
       - cluster-file.md
       - hosts.md
       - ports.md

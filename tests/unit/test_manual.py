@@ -5,6 +5,7 @@ from pathlib import Path
 
 from tests.lab import ledger
 
+from quorate.cli import reference
 from quorate.cluster.loading import load
 
 ROOT = Path(__file__).parents[2]
@@ -35,3 +36,7 @@ def test_each_patch_of_openstack_is_listed():
 def test_the_cluster_file_of_the_tutorial_loads():
     [text] = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/real-hosts.md").read_text(), re.DOTALL)
     assert list(load(text.encode(), "atlas.yaml").nodes) == ["ctl1", "ctl2", "ctl3"]
+
+
+def test_the_reference_has_the_help_of_all_commands():
+    assert (ROOT / "docs/commands.md").read_text() == reference.page(), "its first lines have the command to run"

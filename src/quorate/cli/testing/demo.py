@@ -41,7 +41,7 @@ def demo(
     ] = None,
     nodes: lab.NodesOption = None,
 ) -> None:
-    """Start the lab, set up the cluster, cut the power of the active database node, and measure the outage.
+    """Build the cluster in the lab, cut the power of the active database node, and measure the outage.
 
     With compute nodes in the cluster file, also create a server, and show what its users see of the outage.
     """
