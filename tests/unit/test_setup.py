@@ -2,11 +2,15 @@
 
 import hashlib
 import os
+import re
 import shutil
 import subprocess
+from importlib import metadata
 from pathlib import Path
 
 import pytest
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
 from tests.programs import PACKAGES, need
 
 ROOT = Path(__file__).parents[2]
@@ -67,3 +71,12 @@ def test_without_root_missing_packages_are_listed_once(clone: Path) -> None:
 
 def test_in_ci_a_missing_package_is_a_failure(clone: Path) -> None:
     assert setup(clone, ci="true").returncode == 1
+
+
+def test_a_user_s_environment_is_complete_and_has_the_client_of_the_tutorial():
+    """With hashes, pip installs only what the file lists. The tests' own environment would hide a gap."""
+    text = (Path(__file__).parents[2] / "requirements.txt").read_text()
+    listed = {*map(canonicalize_name, re.findall(r"^([\w.-]+)==", text, re.MULTILINE))}
+    needed = (Requirement(each) for name in listed for each in metadata.requires(name) or ())
+    names = {canonicalize_name(each.name) for each in needed if not each.marker or each.marker.evaluate({"extra": ""})}
+    assert names | {"python-openstackclient"} <= listed

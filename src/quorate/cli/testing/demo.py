@@ -81,7 +81,7 @@ def _next_steps(of_file: str, server: FirstServer | None) -> Iterator[tuple[str,
     """Commands, with what they do."""
     if server:
         yield f"lab run{of_file} curl http://{server.address}", "ask the server for the number of its last write"
-        yield f"lab run{of_file} openstack server list", "use the cloud, if python-openstackclient is installed"
+        yield f"lab run{of_file} openstack server list", "use the cloud with OpenStack's client"
     else:
         yield f"status{of_file}", "show the state of the cluster"
         yield f"drill {FAULT} --on {TARGET} --count 2{of_file}", "repeat the drill on each node"
