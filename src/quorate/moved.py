@@ -327,6 +327,7 @@ RENAMED = {
     "backup.making.SOURCE_PATIENCE": "SOURCE_TIMEOUT",
     "backup.targets.PATIENCE": "IO_TIMEOUT",
     "cloud.applying.PATIENCE": "SETTLE_TIMEOUT",
+    "cloud.applying.converge": "apply",
     "cli.testing.demo.CLOUD_PATIENCE": "CLOUD_READY_TIMEOUT",
     "converge.compute_nodes.PATIENCE": "UP_TIMEOUT",
     "converge.obstacles.of_compute_node": "of_host",

@@ -11,6 +11,7 @@ import tempfile
 from importlib import import_module
 from pathlib import Path
 
+from quorate.cli.main import MODULES
 from quorate.site import Site, clouds
 
 PROGRAMS = {"quorate": "quorate.cli.main", "openstack": "openstackclient.shell"}
@@ -18,7 +19,8 @@ COMMANDS = ("status", "lab", "logs")
 """Those of Quorate. All others start as they do for users."""
 CLIENT = ("openstack.connection", "openstackclient.compute.v2.server", "openstackclient.volume.v3.volume")
 FORKS = multiprocessing.get_context("forkserver")
-FORKS.set_forkserver_preload(["pytest", *PROGRAMS.values(), *CLIENT, *(f"quorate.cli.{each}" for each in COMMANDS)])
+OWN = (f"quorate.cli.{MODULES[each]}" for each in COMMANDS)
+FORKS.set_forkserver_preload(["pytest", *PROGRAMS.values(), *CLIENT, *OWN])
 
 
 def run(argv, timeout, in_lab_of=None):

@@ -9,6 +9,7 @@ from typer.testing import CliRunner
 
 from quorate.cli.changing import converge
 from quorate.cli.checking import check
+from quorate.cloud import applying
 from quorate.converge import Outcome
 from quorate.errors import HostError, InputError
 from quorate.lab import Lab
@@ -44,7 +45,7 @@ def run(*words: str | Path) -> tuple[int, str, str]:
 def test_apply_during_planned_work(
     file: Path, monkeypatch: pytest.MonkeyPatch, maintenance: tuple[str, ...], status: int
 ) -> None:
-    monkeypatch.setattr(converge, "converge", lambda _site, _shown, **_: Outcome(maintenance=maintenance))
+    monkeypatch.setattr(applying, "apply", lambda _site, _shown, **_: Outcome(maintenance=maintenance))
     exit_status, text, _ = run("apply", "--file", file)
     assert exit_status == status
     assert text.startswith("Ready, except for planned work. No changes were needed." if status else "Ready. No changes")
@@ -57,7 +58,7 @@ def test_apply_during_planned_work(
 
 def test_apply_names_the_compute_nodes_that_are_not_ready(file: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     failures = {"cmp1": HostError("no SSH daemon answers", where="cmp1", todo="Switch it on.")}
-    monkeypatch.setattr(converge, "converge", lambda _site, _shown, **_: Outcome(compute_failures=failures))
+    monkeypatch.setattr(applying, "apply", lambda _site, _shown, **_: Outcome(compute_failures=failures))
     exit_status, text, errors = run("apply", "--file", file)
     assert exit_status == 1
     assert text.startswith("Ready, except for compute nodes. No changes were needed.")
@@ -70,7 +71,7 @@ def test_apply_names_the_compute_nodes_that_are_not_ready(file: Path, monkeypatc
 
 @pytest.mark.parametrize("command", ["apply", "check"])
 def test_warnings_about_the_file_are_printed_once(file: Path, monkeypatch: pytest.MonkeyPatch, command: str) -> None:
-    monkeypatch.setattr(converge, "converge", lambda _site, _shown, **_: Outcome())
+    monkeypatch.setattr(applying, "apply", lambda _site, _shown, **_: Outcome())
     _, _, errors = run(command, "--file", file)
     assert errors.count("[unstable-device]") == 1
 
@@ -81,7 +82,7 @@ def test_outside_the_lab_no_default_address_counts_as_a_bmc(
 ) -> None:
     """Fencing would send a password to whatever machine has the address."""
     file.write_text("cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: }\n")
-    monkeypatch.setattr(converge, "converge", lambda _site, _shown, **_: Outcome())
+    monkeypatch.setattr(applying, "apply", lambda _site, _shown, **_: Outcome())
     app = typer.Typer()
     converge.register(app)
     refused = CliRunner().invoke(app, [command, "--file", str(file)]).exception
