@@ -10,6 +10,7 @@ from quorate.node.evacuation import impaired, stages
 from quorate.node.evacuation.nova import HOST, IMPAIRED, TASK, VOLUMES
 from quorate.node.evacuation.properties import OPT_OUT
 from quorate.node.health.conditions import Condition
+from quorate.node.health.paths import SKEW
 
 from . import test_evacuation
 from .test_evacuation import NODES
@@ -59,7 +60,7 @@ class Cloud(test_evacuation.Cloud):
 def test_a_node_without_its_store_is_fenced_once_and_enabled_after_the_repair():
     cloud = Cloud()
     cloud.lose(DISKS)
-    assert not cloud.run(9)
+    assert not cloud.run(9 - SKEW), "the fault is older than its condition"
     cloud.run(5)
     assert cloud.moves, "the pings from before its fencing delay nothing"
     assert "is enabled when its stores and networks work" in cloud.run(600)
@@ -69,7 +70,7 @@ def test_a_node_without_its_store_is_fenced_once_and_enabled_after_the_repair():
     assert cloud.stage is None
 
 
-@pytest.mark.parametrize("second", range(9, 20))
+@pytest.mark.parametrize("second", range(5, 20))
 def test_another_controller_continues_at_any_point(second):
     cloud = Cloud()
     cloud.lose(DISKS)

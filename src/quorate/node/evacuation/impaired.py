@@ -18,6 +18,7 @@ from quorate.node.evacuation import room, servers, stages
 from quorate.node.evacuation.nova import FOR_SURVEYS, IMPAIRED, STATE, TASK, VOLUMES, Nova, Record, age
 from quorate.node.evacuation.servers import Server
 from quorate.node.health.conditions import Condition
+from quorate.node.health.paths import SKEW
 from quorate.node.shared.cloud import Rejected
 from quorate.node.shared.members import can_be_spared
 
@@ -131,8 +132,9 @@ class Impaired:
 
     def _lasting(self, name: str) -> list[Condition]:
         after = self._settings["after"]
+        waits = {"monitor": max(after, HUNG), "store": max(after - SKEW, SKEW)}  # it is local only after `SKEW`
         own = (each for each in self._conditions.get(name, ()) if each.is_local)
-        return [each for each in own if each.seconds >= (max(after, HUNG) if each.kind == "monitor" else after)]
+        return [each for each in own if each.seconds >= waits.get(each.kind, after)]
 
     def _path(self, cause: Condition) -> str:
         """The network of a fault."""

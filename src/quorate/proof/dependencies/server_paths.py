@@ -11,7 +11,7 @@ class Outcome(enum.Enum):
 
     CONTINUES = "keep running", 0
     MIGRATES = "migrate", 30
-    EVACUATED = "are evacuated", 68
+    EVACUATED = "are evacuated", 64
     DOWN = "are down until the repair", 0
 
 
