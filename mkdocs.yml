@@ -12,6 +12,7 @@ nav:
   - Overview: index.md
   - Tutorial: [first-cloud.md, real-hosts.md]
   - Tasks:
+      - troubleshooting.md
       - status.md
       - audit.md
       - monitoring.md
@@ -38,6 +39,7 @@ nav:
       - drills.md
       - verify.md
   - Reference:
+      - glossary.md
       - support.md
       - commands.md
       - cluster-file.md
