@@ -145,8 +145,12 @@ Resources Defaults:
 Cluster Properties: cib-bootstrap-options
   cluster-name=shop
 """
+BARE_9 = REST_9.replace("(kind:", "(").replace("(score:INFINITY)", "(INFINITY)")
+SHORT_9 = BARE_9.replace(" (INFINITY)", "")
 SHOP = {
     "crm": CRM,
+    "pcs 0.9.90": NODES + OLD_RESOURCES + BARE_9,
+    "pcs 0.9.90, short": NODES + OLD_RESOURCES + SHORT_9,
     "pcs 0.9": NODES + OLD_RESOURCES + REST_9,
     "pcs 0.10": NODES + OLD_RESOURCES + REST_10,
     "pcs 0.11": NODES + NEW_RESOURCES + REST_10,
@@ -384,3 +388,23 @@ def test_an_unknown_word_leaves_the_rest_of_an_operation() -> None:
     evidence = evidence_of("node 1: a\nprimitive web Dummy op monitor interval=30s --group shop")
     assert [each.interval for each in evidence.pacemaker.primitives["web"].operations] == [30]
     assert len(evidence.notes) == 1
+
+
+def test_scores_and_rules_of_early_pcs() -> None:
+    constraints = """Location Constraints:
+    Location Constraint: Resource site (id:online)
+      Rule: score=-INFINITY  (id:r)
+        Expression: attribute=#uname operation=eq value=b  (id:e)
+Ordering Constraints:
+  copies then site (0) (non-symmetrical)
+  start vip then start web (INFINITY) (id:o)
+Colocation Constraints:
+  site with bmc (-100) (id:c)
+  copies with bmc (-INFINITY)
+"""
+    evidence = evidence_of(NODES + OLD_RESOURCES + constraints)
+    found = evidence.pacemaker
+    assert not evidence.notes
+    assert [(each.id, each.resources, each.node) for each in found.locations] == [("online", ("site",), "b")]
+    assert [each.kind for each in found.orders] == ["Optional", "Mandatory"]
+    assert [each.score for each in found.colocations] == [-100, -float("inf")]

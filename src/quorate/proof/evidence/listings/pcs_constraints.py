@@ -1,11 +1,12 @@
 """Reads the constraints and rules of `pcs config`.
 
 Until pcs 0.11.5 a constraint is one line, with options in brackets. Later ones write a sentence, with options below.
+Early releases of pcs 0.9 write a score or kind without its name, and may leave out the score INFINITY of a colocation.
 """
 
 import re
 
-from quorate.proof.evidence.listings import paste, rules
+from quorate.proof.evidence.listings import paste, rules, schema
 from quorate.proof.evidence.listings.builder import Attributes, Builder, NotUnderstood, element, matched, options
 from quorate.proof.evidence.listings.outline import Item
 from quorate.proof.evidence.listings.paste import Line, Word, split
@@ -35,6 +36,8 @@ def read(cib: Builder, tag: str, item: Item) -> None:
         if not item.text:
             raise NotUnderstood("pcs doesn't show the resources of this constraint")
         _locations(cib, item, {"rsc" if item.label == "Resource" else "rsc-pattern": item.text})
+    elif tag == "rsc_location" and item.label == "Location Constraint":
+        add(_with_children(cib, tag, item, {"id": item.id, "rsc": matched(r"Resource (\S+)", item.text)[1]}))
     elif tag == "rsc_location":
         role, is_pattern, name, verb, node, score = matched(_LOCATION, item.text).groups()
         found = {"id": item.id, "rsc-pattern" if is_pattern else "rsc": name, "role": role, "node": node}
@@ -42,6 +45,8 @@ def read(cib: Builder, tag: str, item: Item) -> None:
     else:
         pattern, names = _SENTENCES[tag]
         text, given = _parts(item)
+        if tag == "rsc_colocation" and "'" not in text:
+            given.setdefault("score", "INFINITY")
         add(_with_children(cib, tag, item, dict(zip(names, matched(pattern, text).groups(), strict=True)) | given))
 
 
@@ -49,6 +54,10 @@ def _words(item: Item) -> list[Word]:
     """The words of a line, with each option in brackets as `NAME=VALUE`."""
 
     def option(match: re.Match[str]) -> str:
+        if re.fullmatch(schema.SCORE, match[1]):
+            return f"score={match[1]}"
+        if match[1] in ("Mandatory", "Optional", "Serialize"):
+            return f"kind={match[1]}"
         inner = {"non-symmetrical": "symmetrical=false", "expired": ""}.get(match[1], match[1])
         return re.sub(": ?", "=", inner.removeprefix("Options:"), count=1)
 
@@ -104,6 +113,9 @@ def _locations(cib: Builder, item: Item, resource: dict[str, str]) -> None:
     """Adds the constraints below `Resource: NAME`."""
     for child in item.children:
         with cib.attempt(*child.span):
+            if child.label == "Location Constraint":  # not a part of the resource above it
+                read(cib, "rsc_location", child)
+                continue
             matched("Enabled on|Disabled on|Node|Constraint", child.label)
             name, found = _parts(child)
             if not name:
@@ -123,5 +135,8 @@ def rule(item: Item) -> Element:
 
 
 def _expression(item: Item) -> Element:
+    words = item.words
+    if all(word.is_pair for word in words) and "attribute" in options(words):  # early releases of pcs 0.9
+        return element("expression", item.number, options(words))
     start = ("date", "spec") if item.children and item.children[0].label == "Date Spec" else ()
     return rules.expression([*(Word(each, item.number) for each in start), *item.all_words], item.number)
