@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from quorate.proof.evidence import Evidence, Pacemaker
+from quorate.proof.evidence.kinds import daemon_of
 from quorate.proof.evidence.pacemaker import Primitive, seconds, value
 from quorate.proof.lint.addresses import floating
 from quorate.proof.lint.fence_devices import (
@@ -54,12 +55,10 @@ ADDRESS = 1.0
 HAPROXY = ("/etc/quorate/haproxy.cfg", "/etc/haproxy/haproxy.cfg")
 COROSYNC_DEFAULT, COROSYNC_2_DEFAULT = 3.0, 1.0
 """Token time-outs in seconds. No distribution ships Pacemaker 1 with Corosync 3."""
-_SERVERS = ("ocf:quorate:mariadb", "ocf:heartbeat:mysql", "ocf:heartbeat:mariadb")
 BALANCER = "time until the load balancer removes the server"
 BROKERS = "measured: median of 3 drills in the lab, docs/measured.md; Erlang starts slowly on the lab's CPU"
 APIS = "measured: Keystone and Glance in the lab, docs/measured.md; Python starts slowly on the lab's CPU"
 _STARTS = {
-    **dict.fromkeys(_SERVERS, (MARIADB, DRILLS)),
     "ocf:quorate:rabbitmq": (57.3, BROKERS),
     "ocf:quorate:openstack-api": (10.0, APIS),
 }
@@ -266,11 +265,14 @@ def _delay(pacemaker: Pacemaker) -> tuple[float, float]:
 
 def duration(action: str, agent: str, *, is_address: bool = False) -> tuple[float, str]:
     """The usual seconds of a `start`, `stop`, `promote` or `demote`, and the source of the figure."""
+    is_database = daemon_of(agent) == "mysql" and "galera" not in agent
     if action in ("stop", "demote"):
-        known = _DEMOTE if action == "demote" else _UNMOUNT | dict.fromkeys(_SERVERS, MARIADB_STOPS)
+        known = _DEMOTE if action == "demote" else {agent: MARIADB_STOPS} if is_database else _UNMOUNT
         return (known[agent], SWITCHES) if agent in known else (STOP, ASSUMED)
     if agent in (known := _PROMOTE if action == "promote" else _MOUNT):
         return known[agent], DRILLS
+    if action == "start" and is_database:
+        return MARIADB, DRILLS
     return (START, ASSUMED) if action == "promote" else _STARTS.get(agent, (ADDRESS if is_address else START, ASSUMED))
 
 
@@ -344,9 +346,7 @@ def _moves(pacemaker: Pacemaker, id_: str) -> bool:
 
 
 def _limit(pacemaker: Pacemaker, id_: str, name: str) -> float:
-    operation = pacemaker.operation(id_, name)
-    general = seconds(value(pacemaker.operation_defaults, "timeout")) or 20.0
-    return pacemaker.timeout(operation) if operation else general
+    return pacemaker.timeout(pacemaker.operation(id_, name))
 
 
 def _balancer(evidence: Evidence, service: Service, before: float) -> Iterator[Stage]:
@@ -415,5 +415,5 @@ def _process(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
     yield Stage(f"monitor interval of {id_}", monitor.interval, "monitor, interval", most)
     stop = _limit(pacemaker, id_, "stop")
     yield Stage(f"stop of {id_}", STOP, ASSUMED, stop)
-    start = _STARTS.get(pacemaker.primitives[id_].agent, (START, ASSUMED))
+    start = duration("start", pacemaker.primitives[id_].agent)
     yield Stage(f"start of {id_}", *start, limit=_limit(pacemaker, id_, "start"))

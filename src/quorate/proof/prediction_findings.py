@@ -7,6 +7,7 @@ from quorate.proof.budget import Budget
 from quorate.proof.evidence import Evidence, Spot
 from quorate.proof.evidence.pacemaker import Colocation
 from quorate.proof.lint.history import blocking
+from quorate.proof.lint.resources import LEFT_FAILED
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Rule, Severity, described, fix_for
 from quorate.proof.lint.run import Finding
 from quorate.proof.scheduler import Effect, Prediction
@@ -115,10 +116,7 @@ def _left_alone(predicted: Predicted, ids: Iterable[str]) -> tuple[str, str]:
     """Why Pacemaker leaves resources failed, and how to change that."""
     known = predicted.evidence.pacemaker.primitives if predicted.evidence.pacemaker else {}
     options = {
-        each.on_fail
-        for id_ in known.keys() & ids
-        for each in known[id_].operations
-        if each.on_fail in ("ignore", "block")
+        each.on_fail for id_ in known.keys() & ids for each in known[id_].operations if each.on_fail in LEFT_FAILED
     }
     if options:
         return f"its monitor has `on-fail={min(options)}`, so Pacemaker leaves it failed", "Delete `on-fail`."

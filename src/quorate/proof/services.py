@@ -5,14 +5,11 @@ from dataclasses import dataclass
 from quorate.design.model import Design, ServiceDesign
 from quorate.proof.dependencies.downtime import required_services
 from quorate.proof.evidence import Pacemaker
-from quorate.proof.evidence.kinds import ADDRESSES, FILESYSTEMS
+from quorate.proof.evidence.kinds import ADDRESSES, FILESYSTEMS, WATCHES
 from quorate.proof.evidence.pacemaker import FOREVER, REMOTE, Colocation
 from quorate.proof.lint.addresses import floating
 from quorate.proof.lint.resources import PROMOTED
 from quorate.services import front
-
-WATCHES = ("ocf:quorate:links", "ocf:pacemaker:ping", "ocf:heartbeat:ethmonitor")
-"""Agents that aren't part of a service: they report the state of links to Pacemaker."""
 
 
 @dataclass(frozen=True, init=False)

@@ -45,6 +45,8 @@ CASES = [
     ("dependency-missing", DRBD + "{}"),
     ("order-without-colocation", DATABASE + "order o Mandatory: dbs:promote vip:start\n{}"),
     ("order-without-colocation", primitives("export vip") + "order o Mandatory: export vip\n{}"),
+    ("order-without-colocation", primitives("vip site") + "order o Mandatory: vip site\n{}"),
+    ("order-without-colocation", DATABASE + "order o Mandatory: vip:start dbs:promote\n{}"),
     ("server-without-address", primitives("export vip") + "{|colocation c inf: vip export}"),
     ("server-without-address", DATABASE + "{|colocation c inf: vip dbs:Promoted}"),
     ("role-never-applies", DATABASE + "colocation c inf: vip:{Promoted} dbs:Promoted"),
@@ -99,4 +101,4 @@ def test_a_move_that_a_colocation_intends_is_no_fault(text: str) -> None:
 
 def test_the_verdict_names_a_loss_of_data_before_an_outage() -> None:
     found = checked(written(WEB + "location l web rule -inf: #uname ne n1\nproperty stonith-enabled=false"))
-    assert verdict(found).startswith("2 errors, 0 warnings, 0 waived.\nWorst: error fencing-off: ")
+    assert verdict(found).startswith("3 errors, 0 warnings, 0 waived.\nWorst: error fencing-off: ")

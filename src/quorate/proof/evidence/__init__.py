@@ -4,6 +4,7 @@ documents   the input: texts, and facts about each host
 pacemaker   Pacemaker's configuration as data
 pacemaker_options  its options, by version, and the values that it refuses
 kinds       resource agents that manage the same kind of resource
+conditions  evaluates the rules of defaults for some agents or operations
 cib         reads Pacemaker's configuration from a CIB
 listings    turns the text of `crm configure show` or `pcs config` into a CIB
 history     reads recorded failures from the status section of a CIB

@@ -7,11 +7,12 @@ and listed in `unknown`.
 import dataclasses
 import itertools
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 
 from lxml import etree
 
 from quorate.proof.evidence import listings
+from quorate.proof.evidence.conditions import Subject, holds
 from quorate.proof.evidence.documents import EvidenceError, Spot, Text
 from quorate.proof.evidence.pacemaker import (
     FOREVER,
@@ -46,6 +47,7 @@ _OPERATION_DEFAULTS = {"default-action-timeout": "timeout"}
 """Cluster properties of Pacemaker 1, and the options in `rsc_defaults` and `op_defaults` that replace them."""
 
 _PROMOTABLE_ROLES = ("promoted", "unpromoted", "master", "slave")
+_STATES = ("standby", "maintenance")
 _DECLARATION = re.compile(r"^\s*<\?xml[^>]*\?>")
 SAVE = "Save a CIB with `cibadmin --query`."
 
@@ -102,6 +104,14 @@ class _Reader:
         self.holders: dict[str, Holder] = {}
         self.containers: dict[str, Primitive] = {}
         self.references: list[tuple[str, Spot]] = []
+        self.is_old = is_converted(self.root.get("validate-with") or "")
+        sets = self.root.findall("configuration/crm_config/cluster_property_set")
+        self.properties = self._pairs(sets, first="cib-bootstrap-options")
+        self.known_defaults: dict[Subject, Pairs] = {}
+        self.tags = {
+            str(tag.get("id")): tuple(str(ref.get("id")) for ref in tag.iterfind("obj_ref"))
+            for tag in self._all("tags")
+        }
 
     def read(self) -> Pacemaker:
         configuration = self.root.find("configuration")
@@ -119,15 +129,14 @@ class _Reader:
         spelling = {name.lower(): name for name in nodes}  # Pacemaker ignores case in node names
         locations = [dataclasses.replace(each, node=spelling.get(each.node.lower(), each.node)) for each in locations]
         self.primitives = {id_: _with_nodes_spelt(each, spelling) for id_, each in self.primitives.items()}
-        properties = self._pairs(configuration.findall("crm_config/cluster_property_set"), first="cib-bootstrap")
         return Pacemaker(
             document=self.root,
             source=self.source,
             schema=self.root.get("validate-with") or "",
             feature_set=self.root.get("crm_feature_set") or "",
-            properties=properties,
-            defaults=self._defaults("rsc_defaults", _RESOURCE_DEFAULTS, properties),
-            operation_defaults=self._defaults("op_defaults", _OPERATION_DEFAULTS, properties),
+            properties=self.properties,
+            defaults=self._defaults("rsc_defaults", _RESOURCE_DEFAULTS),
+            operation_defaults=self._defaults("op_defaults", _OPERATION_DEFAULTS),
             nodes=nodes,
             primitives=self.primitives,
             holders=self.holders,
@@ -136,23 +145,34 @@ class _Reader:
             orders=tuple(orders),
             levels=tuple(self._levels()),
             tickets=tuple(tickets),
-            tags={
-                str(tag.get("id")): tuple(str(ref.get("id")) for ref in tag.iterfind("obj_ref"))
-                for tag in self._all("tags")
-            },
+            tags=self.tags,
             templates=frozenset(self.templates),
             references=tuple(self.references),
             unknown=tuple(self.unknown),
             containers=self.containers,
         )
 
-    def _defaults(self, section: str, old: Mapping[str, str], properties: Pairs) -> Pairs:
+    def _defaults(self, section: str, old: Mapping[str, str], subject: Subject | None = None) -> Pairs:
         """The defaults in a section, and those that a CIB of Pacemaker 1 has among its properties."""
         found: dict[str, Pair] = {}
-        if is_converted(self.root.get("validate-with") or ""):
-            spelt = {name.replace("_", "-"): pair for name, pair in properties.items()}
+        if self.is_old:
+            spelt = {name.replace("_", "-"): pair for name, pair in self.properties.items()}
             found = {name: spelt[before] for before, name in old.items() if before in spelt}
-        return found | self._pairs(self.root.findall(f"configuration/{section}/meta_attributes"))
+        return found | self._pairs(self.root.findall(f"configuration/{section}/meta_attributes"), subject=subject)
+
+    def _defaults_for(self, subject: Subject) -> Pairs:
+        """The defaults that apply to a resource or to an operation."""
+        if subject not in self.known_defaults:
+            kind = ("op_defaults", _OPERATION_DEFAULTS) if subject.operation else ("rsc_defaults", _RESOURCE_DEFAULTS)
+            self.known_defaults[subject] = self._defaults(*kind, subject)
+        return self.known_defaults[subject]
+
+    def _options(self, own: Pairs, within: tuple[str, ...], agent: str = "") -> Pairs:
+        """The effective meta attributes of a resource (lib/pengine/complex.c)."""
+        found = {**self.holders[within[0]].options} if within else {}
+        for pairs in (self._defaults_for(Subject(agent)), *(self.holders[id_].meta for id_ in reversed(within)), own):
+            found |= pairs
+        return found
 
     def _rename_properties(self) -> None:
         """Gives properties their old names, as older schedulers know no others.
@@ -180,20 +200,24 @@ class _Reader:
         line = element.sourceline
         return Spot(self.source, line if isinstance(line, int) else 0, str(element.get("id") or ""))
 
-    def _pairs(self, sets: list[Element], first: str = "") -> dict[str, Pair]:
-        """Merges all sets. As in Pacemaker, the set with the highest score has precedence."""
-        resolved = [self._resolved(each) for each in sets]
-        if first:
-            resolved.sort(key=lambda each: not str(each.get("id") or "").startswith(first))
-        resolved.sort(key=lambda each: -score(each.get("score")))
+    def _pairs(self, sets: list[Element], first: str = "", subject: Subject | None = None) -> dict[str, Pair]:
+        """Merges the sets that may apply. The one with the ID `first` has precedence, then the highest score.
+
+        Of sets with the same score, the scheduler takes the last one, although its manual names the first.
+        """
+        resolved = [self._resolved(each) for each in reversed(sets)]
+        resolved.sort(key=lambda each: (each.get("id") != first, -score(each.get("score"))))
         found: dict[str, Pair] = {}
         for each in resolved:
-            conditional = each.find("rule") is not None
+            rule = each.find("rule")
+            applies = rule is None or holds(self._resolved(rule), subject)
+            if applies is False:
+                continue
             for written in (*each.iterfind("nvpair"), *each.iterfind("attributes/nvpair")):
                 pair = self._resolved(written)
-                name = written.get("name") or pair.get("name")
-                if name and (name not in found or (found[name].conditional and not conditional)):
-                    found[str(name)] = Pair(str(pair.get("value") or ""), self._spot(pair), conditional)
+                name, text = written.get("name") or pair.get("name"), str(pair.get("value") or "")
+                if name and text.lower() != "#default" and (name not in found or (found[name].conditional and applies)):
+                    found[str(name)] = Pair(text, self._spot(pair), conditional=not applies)
         return found
 
     def _resolved(self, element: Element) -> Element:
@@ -227,6 +251,9 @@ class _Reader:
                 and state.get("remote_node") != "true"
             ):
                 found[name] = Node(name, "member", {}, self._spot(state))
+            live = self._pairs(state.findall("transient_attributes/instance_attributes"))
+            if name in found and (states := {key: live[key] for key in _STATES if key in live}):
+                found[name] = dataclasses.replace(found[name], attributes={**found[name].attributes, **states})
         for primitive in self.primitives.values():
             name, kind = self._created_node(primitive)
             if name:
@@ -269,8 +296,10 @@ class _Reader:
     def _container(self, bundle: Holder, engine: str) -> None:
         """Adds the resource that Pacemaker creates for a bundle's containers (lib/pengine/bundle.c)."""
         id_, where = f"{bundle.id}-{engine}", bundle.spot
-        monitor = Operation("monitor", 60.0, None, "", "", True, where)
-        self.containers[id_] = Primitive(id_, f"ocf:heartbeat:{engine}", {}, {}, (monitor,), (bundle.id,), where)
+        agent, within = f"ocf:heartbeat:{engine}", (bundle.id,)
+        monitor = self._operation(agent, {"name": "monitor", "interval": "60"}, where)
+        options, implied = self._options({}, within, agent), self._implied(agent, where)
+        self.containers[id_] = Primitive(id_, agent, {}, {}, (monitor,), within, where, options, implied)
         if not bundle.children:
             self.primitives[id_] = self.containers[id_]
             self.holders[bundle.id] = dataclasses.replace(bundle, children=(id_,), promotable=False)
@@ -280,15 +309,18 @@ class _Reader:
         container = next((each for each in element.iterchildren(etree.Element) if each.get("image")), None)
         attributes = {str(key): str(text) for key, text in (container.attrib if container is not None else {}).items()}
         promoted = attributes.get("promoted-max") or attributes.get("masters") or "0"
+        options = self._options(meta, within)
+        has_roles = element.tag == "master" or (element.tag != "group" and is_true(value(options, "promotable")))
         return Holder(
             id=str(element.get("id") or ""),
             kind=str(element.tag),
             children=children,
             meta=meta,
             within=within,
-            promotable=element.tag == "master" or is_true(value(meta, "promotable")) or promoted not in ("", "0"),
+            promotable=has_roles or promoted not in ("", "0"),
             spot=self._spot(element),
             attributes=attributes,
+            options=options,
         )
 
     def _primitive(self, element: Element, within: tuple[str, ...]) -> Primitive:
@@ -296,49 +328,63 @@ class _Reader:
         if element.get("template") and template is None:
             name = element.get("template")
             self.unknown.append(f"the template `{name}` of `{element.get('id')}`, because it doesn't exist")
-        both = [element] if template is None else [element, template]
-        source = element if template is None else template
-        words = [source.get("class"), source.get("provider"), source.get("type")]
-        promotable = any(self.holders[each].promotable for each in within if each in self.holders)
+        both = [element] if template is None else [template, element]
+        agent = ":".join(filter(None, map(both[0].get, ("class", "provider", "type"))))
+        promotable = any(self.holders[each].promotable for each in within)
         operations = {
             (each.name, each.interval, each.role): each
             if promotable or each.role.lower() not in _PROMOTABLE_ROLES
             else dataclasses.replace(each, has_role=False)
-            for one in reversed(both)
-            for each in self._operations(one)
+            for one in both
+            for each in self._operations(one, agent)
         }
+        parameters = self._pairs([each for one in both for each in one.iterfind("instance_attributes")])
+        for holder in element.iterancestors("group", "clone", "master"):
+            parameters = self._pairs(holder.findall("instance_attributes")) | parameters
+        meta = self._pairs([each for one in both for each in one.iterfind("meta_attributes")])
         return Primitive(
             id=str(element.get("id") or ""),
-            agent=":".join(str(word) for word in words if word),
-            parameters=self._inherited(both, "instance_attributes"),
-            meta=self._inherited(both, "meta_attributes"),
+            agent=agent,
+            parameters=parameters,
+            meta=meta,
             operations=tuple(operations.values()),
             within=within,
             spot=self._spot(element),
+            options=self._options(meta, within, agent),
+            implied=self._implied(agent, self._spot(element)),
         )
 
-    def _inherited(self, elements: list[Element], tag: str) -> dict[str, Pair]:
-        found: dict[str, Pair] = {}
-        for element in reversed(elements):
-            found |= self._pairs(element.findall(tag))
-        return found
-
-    def _operations(self, element: Element) -> Iterator[Operation]:
+    def _operations(self, element: Element, agent: str) -> Iterator[Operation]:
+        """The written operations. Only Pacemaker 1 reads their options among their parameters."""
         for holder in element.iterfind("operations"):
             for op in self._resolved(holder).iterfind("op"):
-                inner = self._pairs([*op.findall("meta_attributes"), *op.findall("instance_attributes")])
-                options = {name: pair.value for name, pair in inner.items()}
-                options |= {str(name): str(text) for name, text in op.attrib.items()}
-                yield Operation(
-                    name=str(op.get("name") or ""),
-                    interval=seconds(options.get("interval")) or 0.0,
-                    timeout=seconds(options.get("timeout")),
-                    role=options.get("role", ""),
-                    on_fail=options.get("on-fail", ""),
-                    enabled=is_true(options.get("enabled"), default=True),
-                    spot=self._spot(op),
-                    options=options,
+                parameters, meta = (
+                    {name: pair.value for name, pair in self._pairs(op.findall(tag)).items()}
+                    for tag in ("instance_attributes", "meta_attributes")
                 )
+                own = {str(name): str(text) for name, text in op.attrib.items()}
+                inner = parameters | meta if self.is_old else meta
+                counting = {name: inner[name] for name in ("timeout", "on-fail") if name in inner} | own
+                yield dataclasses.replace(
+                    self._operation(agent, counting, self._spot(op)), options=parameters | meta | own
+                )
+
+    def _implied(self, agent: str, where: Spot) -> dict[str, Operation]:
+        return {name: self._operation(agent, {"name": name}, where) for name in ("start", "stop", "promote", "demote")}
+
+    def _operation(self, agent: str, own: Mapping[str, str], where: Spot) -> Operation:
+        name, interval = own.get("name", ""), seconds(own.get("interval")) or 0.0
+        defaults = self._defaults_for(Subject(agent, name, interval))
+        return Operation(
+            name=name,
+            interval=interval,
+            timeout=seconds(own.get("timeout")),
+            role=own.get("role", ""),
+            on_fail=(own.get("on-fail") or value(defaults, "on-fail") or "").lower(),
+            enabled=is_true(own.get("enabled"), default=True),
+            spot=where,
+            defaults={key: pair for key, pair in defaults.items() if key not in own},
+        )
 
     def _levels(self) -> Iterator[Level]:
         for element in self._all("fencing-topology"):
@@ -374,7 +420,7 @@ class _Reader:
                 case "rsc_order":
                     orders += self._order(element)
                 case "rsc_ticket":
-                    ids = [*self._set_members(element)] or [str(element.get("rsc") or "")]
+                    ids = [*self._set_members(element)] or self._named([element.get("rsc")])
                     tickets += [(str(element.get("ticket")), id_, self._spot(element)) for id_ in ids]
                 case _:
                     self.unknown.append(f"the constraint <{element.tag}> on line {element.sourceline}")
@@ -403,11 +449,12 @@ class _Reader:
                 True,
                 where,
                 negated=bool(node) and names[0].get("operation") == "ne",
+                conditional=not node or len(rule.findall(".//*")) > 1,
             )
 
     def _matching(self, element: Element) -> tuple[str, ...]:
         if element.get("rsc"):
-            return (str(element.get("rsc")),)
+            return tuple(self._named([element.get("rsc")]))
         pattern = str(element.get("rsc-pattern") or "")
         negated = pattern.startswith("!")
         try:
@@ -415,12 +462,22 @@ class _Reader:
         except re.error:
             self.unknown.append(f"the rsc-pattern on line {element.sourceline}")
             return ()
-        known = [*self.primitives, *self.holders]
+        every: list[Primitive | Holder] = [*self.primitives.values(), *self.holders.values()]
+        known = [each.id for each in every if not each.within]
         return tuple(id_ for id_ in known if pattern and bool(expression.search(id_)) is not negated)
+
+    def _named(self, ids: Iterable[str | None]) -> list[str]:
+        """The IDs, with the members of each tag and the users of each template instead of these."""
+        found: list[str] = []
+        for id_ in (each or "" for each in ids):
+            primitives = self.root.iterfind("configuration/resources//primitive") if id_ in self.templates else ()
+            users = [str(each.get("id")) for each in primitives if each.get("template") == id_]
+            found += self.tags.get(id_) or users or [id_]
+        return found
 
     def _sets(self, element: Element) -> list[tuple[Element, list[str]]]:
         found = [self._resolved(each) for each in element.iterfind("resource_set")]
-        return [(each, [str(ref.get("id")) for ref in each.iterfind("resource_ref")]) for each in found]
+        return [(each, self._named(ref.get("id") for ref in each.iterfind("resource_ref"))) for each in found]
 
     def _set_members(self, element: Element) -> Iterator[str]:
         for _, members in self._sets(element):
@@ -431,40 +488,45 @@ class _Reader:
         worth = score(element.get("score"), default=0.0)
         if element.get("rsc"):
             roles = [str(element.get(name) or "") for name in ("rsc-role", "with-rsc-role")]
-            rsc, other = str(element.get("rsc")), str(element.get("with-rsc") or "")
-            yield Colocation(id_, rsc, roles[0], other, roles[1], worth, where)
+            for rsc, other in itertools.product(*(self._named([element.get(name)]) for name in ("rsc", "with-rsc"))):
+                yield Colocation(id_, rsc, roles[0], other, roles[1], worth, where)
             return
         sets = self._sets(element)
         for one, members in sets:
-            role = str(one.get("role") or "")
-            if is_true(one.get("sequential"), default=True):
-                for first, second in itertools.pairwise(members):
-                    yield Colocation(id_, second, role, first, role, worth, where)
+            role, own = str(one.get("role") or ""), score(one.get("score"), worth)
+            pairs = itertools.combinations(members, 2) if own < 0 else itertools.pairwise(members)
+            for first, second in pairs if _is_sequential(one) else ():
+                yield Colocation(id_, second, role, first, role, own, where)
         # The first of two sets depends on the second (Pacemaker Explained, "Colocating sets of resources").
         for (one, members), (next_, others) in itertools.pairwise(sets):
-            for first, second in ((a, b) for a in members for b in others[-1:]):
-                yield Colocation(
-                    id_, first, str(one.get("role") or ""), second, str(next_.get("role") or ""), worth, where
-                )
+            roles = [str(each.get("role") or "") for each in (one, next_)]
+            for first in members[:1] if worth < 0 and _is_sequential(one) else members:
+                for second in others[-1:] if _is_sequential(next_) else others:
+                    yield Colocation(id_, first, roles[0], second, roles[1], worth, where)
 
     def _order(self, element: Element) -> Iterator[Order]:
         where, id_ = self._spot(element), str(element.get("id") or "")
         kind = str(element.get("kind") or ("Optional" if score(element.get("score"), FOREVER) == 0 else "Mandatory"))
+        both_ways = is_true(element.get("symmetrical"), default=True)
         if element.get("first"):
             action = str(element.get("first-action") or "start")
             then = str(element.get("then-action") or action)
-            first, later = str(element.get("first")), str(element.get("then") or "")
-            yield Order(id_, first, action, later, then, kind, where, is_true(element.get("require-all"), default=True))
+            requires_all = is_true(element.get("require-all"), default=True)
+            for first, later in itertools.product(*(self._named([element.get(name)]) for name in ("first", "then"))):
+                yield Order(id_, first, action, later, then, kind, where, requires_all, both_ways)
             return
         sets = self._sets(element)
         for one, members in sets:
-            action = str(one.get("action") or "start")
-            if is_true(one.get("sequential"), default=True):
-                for first, second in itertools.pairwise(members):
-                    yield Order(id_, first, action, second, action, kind, where)
+            action, own = str(one.get("action") or "start"), str(one.get("kind") or kind)
+            for first, second in itertools.pairwise(members) if _is_sequential(one) else ():
+                yield Order(id_, first, action, second, action, own, where, symmetrical=both_ways)
         for (one, members), (next_, others) in itertools.pairwise(sets):
             before, after = str(one.get("action") or "start"), str(next_.get("action") or "start")
             requires_all = is_true(one.get("require-all"), default=True)
-            for first in members[-1:] if is_true(one.get("sequential"), default=True) else members:
-                for second in others[:1] if is_true(next_.get("sequential"), default=True) else others:
-                    yield Order(id_, first, before, second, after, kind, where, requires_all)
+            for first in members[-1:] if _is_sequential(one) else members:
+                for second in others[:1] if _is_sequential(next_) else others:
+                    yield Order(id_, first, before, second, after, kind, where, requires_all, both_ways)
+
+
+def _is_sequential(resource_set: Element) -> bool:
+    return is_true(resource_set.get("sequential"), default=True)

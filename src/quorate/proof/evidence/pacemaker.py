@@ -1,7 +1,7 @@
 """Pacemaker's configuration as typed data, and its notation for durations, scores and booleans."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from functools import cached_property
 
@@ -93,7 +93,10 @@ def value(pairs: Pairs, *names: str) -> str | None:
 
 @dataclass(frozen=True)
 class Operation:
-    """An operation of a resource. Times are in seconds, and `timeout` is None if the default applies."""
+    """An operation of a resource. Times are in seconds, and `timeout` is None if the default applies.
+
+    `on_fail` is the effective value, in lower case.
+    """
 
     name: str
     interval: float
@@ -106,11 +109,16 @@ class Operation:
     """False if it is only for a role that the resource never has, such as Promoted outside a promotable clone."""
     options: Mapping[str, str] = field(default_factory=dict, compare=False)
     """All its options as written."""
+    defaults: Pairs = field(default_factory=dict, compare=False)
+    """The operation defaults that apply to it, and that it doesn't override."""
 
 
 @dataclass(frozen=True)
 class Primitive:
-    """A resource with an agent, merged with its template. `within` has its group, clone or bundle, innermost first."""
+    """A resource with an agent, merged with its template. `within` has its group, clone or bundle, innermost first.
+
+    `parameters` include those that it inherits from these. `meta` and `operations` are only its own.
+    """
 
     id: str
     agent: str
@@ -119,6 +127,10 @@ class Primitive:
     operations: tuple[Operation, ...]
     within: tuple[str, ...]
     spot: Spot
+    options: Pairs = field(default_factory=dict)
+    """Its effective meta attributes: its own, or else those of its group or clone, or else the defaults."""
+    implied: Mapping[str, Operation] = field(default_factory=dict, compare=False)
+    """By name: start, stop, promote and demote, as the defaults define them."""
 
     @property
     def is_fencing(self) -> bool:
@@ -139,12 +151,14 @@ class Holder:
     spot: Spot
     attributes: Mapping[str, str] = field(default_factory=dict)
     """For a bundle: the attributes of its container, such as `replicas` and `promoted-max`."""
+    options: Pairs = field(default_factory=dict)
+    """Its effective meta attributes, as for a primitive. `meta` has only its own."""
 
     @property
     def primaries(self) -> float:
         """The maximum number of promoted instances."""
         of_bundle = self.attributes.get("promoted-max") or self.attributes.get("masters")
-        return score(value(self.meta, "promoted-max", "master-max") or of_bundle, 1) if self.promotable else 0
+        return score(of_bundle or value(self.options, "promoted-max", "master-max"), 1) if self.promotable else 0
 
 
 @dataclass(frozen=True)
@@ -173,6 +187,8 @@ class Location:
     spot: Spot
     negated: bool = False
     """Whether the rule matches all nodes except this one."""
+    conditional: bool = False
+    """Whether it depends on more than the name of a node."""
 
 
 @dataclass(frozen=True)
@@ -201,6 +217,8 @@ class Order:
     spot: Spot
     requires_all: bool = True
     """False if one instance of `first`, or one of several resources, is enough."""
+    symmetrical: bool = True
+    """Whether the opposite actions have the reverse order."""
 
 
 @dataclass(frozen=True)
@@ -217,7 +235,7 @@ class Level:
 
 @dataclass(frozen=True)
 class Pacemaker:
-    """The whole configuration."""
+    """The whole configuration. Its constraints name the members of tags and the users of templates instead of these."""
 
     document: Element = field(repr=False, compare=False)
     source: str
@@ -295,7 +313,7 @@ class Pacemaker:
 
     @cached_property
     def locations_of(self) -> Mapping[str, list[Location]]:
-        """By primitive: its location constraints, with those of its group, clone and tags."""
+        """By primitive: its location constraints, with those of its group and clone."""
         found: dict[str, list[Location]] = {id_: [] for id_ in self.primitives}
         for each in self.locations:
             for id_ in {member for name in each.resources for member in self.members_of(name)}:
@@ -348,7 +366,7 @@ class Pacemaker:
             counts = (score(clone.attributes.get(name)) for name in ("replicas", "promoted-max", "masters"))
             number = next(filter(None, counts), 1)
         else:
-            number = score(value(clone.meta, "clone-max"), len(self.nodes))
+            number = score(value(clone.options, "clone-max"), len(self.nodes))
         return int(max(0, min(number, _MOST_INSTANCES)))
 
     def without_replica(self, id_: str) -> str:
@@ -368,23 +386,38 @@ class Pacemaker:
     def meta(self, id_: str, *names: str) -> str | None:
         """The effective meta attribute of a resource: its own, or else from its group or clone, or else the default."""
         inner = self.primitives.get(id_) or self.holders.get(id_)
-        around = [self.holders[each].meta for each in (inner.within if inner else ()) if each in self.holders]
-        for pairs in (*([inner.meta] if inner else []), *around, self.defaults):
-            if (found := value(pairs, *names)) is not None:
-                return found
-        return None
+        return value(inner.options if inner else self.defaults, *names)
 
-    def is_conditional(self, *names: str) -> bool:
-        """Whether a resource default with one of these names depends on a rule."""
-        return any(name in self.defaults and self.defaults[name].conditional for name in names)
+    def is_conditional(self, id_: str, name: str) -> bool:
+        """Whether a meta attribute of a primitive depends on a rule, such as one about the time of day."""
+        pair = self.primitives[id_].options.get(name)
+        return pair is not None and pair.conditional
+
+    def is_promotable(self, id_: str) -> bool:
+        """Whether this is a promotable clone or bundle, or a resource in one."""
+        clone = self.holders.get(self.top(id_))
+        return clone is not None and clone.promotable
+
+    def allowed(self, locations: Iterable[Location], nodes: Collection[str]) -> set[str]:
+        """Those of the nodes that these constraints leave. Rules about more than a node's name count as permissive."""
+        allowed = {*nodes} if is_true(self.property("symmetric-cluster"), default=True) else set()
+        banned: set[str] = set()
+        for each in locations:
+            named = {node for node in nodes if each.conditional or (node == each.node) != each.negated}
+            if each.score > -FOREVER:
+                allowed |= named
+            elif not each.conditional:
+                banned |= named
+        return allowed - banned
 
     def timeout(self, operation: Operation) -> float:
         """The effective time-out of an operation in seconds. Pacemaker's own default is 20 s."""
         if operation.timeout is not None:
             return operation.timeout
-        return seconds(value(self.operation_defaults, "timeout")) or 20.0
+        return seconds(value(operation.defaults, "timeout")) or 20.0
 
-    def operation(self, id_: str, name: str) -> Operation | None:
-        """A non-recurring operation of a resource: start, stop, promote or demote."""
-        found = self.primitives[id_].operations
-        return next((each for each in found if each.name == name and each.interval == 0), None)
+    def operation(self, id_: str, name: str) -> Operation:
+        """A non-recurring operation of a resource, whether it is written or not: start, stop, promote or demote."""
+        primitive = self.primitives[id_]
+        written = (each for each in primitive.operations if each.name == name and each.interval == 0)
+        return next(written, primitive.implied[name])

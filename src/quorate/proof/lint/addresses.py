@@ -7,6 +7,7 @@ from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.corosync import Member
 from quorate.proof.evidence.kinds import ADDRESSES
 from quorate.proof.evidence.pacemaker import Primitive, value
+from quorate.proof.lint.resources import monitors
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_pacemaker
 
 Address = ipaddress.IPv4Address | ipaddress.IPv6Address
@@ -18,7 +19,7 @@ def floating(pacemaker: Pacemaker) -> Iterator[tuple[Primitive, Address | None]]
         if primitive.agent in ADDRESSES:
             try:
                 # Old clusters may have Heartbeat's positional parameters (`1`).
-                text = value(primitive.parameters, "ip", "1") or ""
+                text = value(primitive.parameters, "ip", "ipv6addr", "1") or ""
                 yield primitive, ipaddress.ip_address(text.partition("/")[0])
             except ValueError:
                 yield primitive, None
@@ -34,8 +35,9 @@ def addresses_are_addresses(pacemaker: Pacemaker, _: Evidence) -> Found:
     """
     for primitive, address in floating(pacemaker):
         if address is None:
-            text = value(primitive.parameters, "ip")
-            yield Hit(primitive.spot, f"{primitive.id} has {f'`ip={text[:40]}`' if text else 'no `ip`'}")
+            name = "ipv6addr" if primitive.agent.endswith(":IPv6addr") else "ip"
+            text = value(primitive.parameters, name)
+            yield Hit(primitive.spot, f"{primitive.id} has {f'`{name}={text[:40]}`' if text else f'no `{name}`'}")
 
 
 @on_pacemaker("address-twice", ERROR)
@@ -110,6 +112,6 @@ def addresses_are_monitored(pacemaker: Pacemaker, _: Evidence) -> Found:
     Fix: Set `op monitor interval=10s`. This monitor needs hardly any resources.
     """
     for primitive, _address in floating(pacemaker):
-        intervals = [each.interval for each in primitive.operations if each.name == "monitor" and each.interval]
+        intervals = [each.interval for each in monitors(primitive)]
         if intervals and min(intervals) > 60:
             yield Hit(primitive.spot, f"{primitive.id} is monitored only every {min(intervals):g} s")

@@ -4,8 +4,9 @@ from collections.abc import Iterator
 
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import FOREVER, Primitive, is_true, value
-from quorate.proof.lint.agent_table import ADDRESS, LOCK_MANAGERS, agent_of
+from quorate.proof.lint.agent_table import ADDRESS, DLM, LOCK_MANAGERS, agent_of
 from quorate.proof.lint.relations import Relations
+from quorate.proof.lint.resources import share_one_node
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker, property_spot
 
 
@@ -22,15 +23,10 @@ def _needs(pacemaker: Pacemaker) -> Iterator[tuple[Primitive, set[str], bool]]:
     providers = _providers(pacemaker)
     for primitive in pacemaker.primitives.values():
         agent = agent_of(primitive)
-        for need in (*agent.after, *agent.beside):
+        for need in (*agent.after, *agent.beside, *(agent.waits_for if pacemaker.instances(primitive.id) < 2 else ())):
             found = next((providers[each] for each in need if each in providers), None)
             if found and primitive.id not in found:
                 yield primitive, found, need in agent.after
-
-
-def _is_promotable(pacemaker: Pacemaker, id_: str) -> bool:
-    clone = pacemaker.clone_of(id_)
-    return clone is not None and clone.promotable
 
 
 @on_pacemaker("dependency-missing", ERROR)
@@ -47,28 +43,44 @@ def resources_follow_what_they_need(pacemaker: Pacemaker, _: Evidence) -> Found:
         id_ = primitive.id
         first = providers & relations.with_earlier(id_) if is_ordered else providers
         beside = providers & relations.with_colocated(id_)
+        beside = beside or {each for each in providers if share_one_node(pacemaker, id_, each)}
         # A plain clone runs on every node. For promotable ones, `constraints` has the rules.
         if (
             first & beside
             or any(map(pacemaker.clone_of, first))
-            or any(_is_promotable(pacemaker, each) for each in beside)
+            or any(pacemaker.is_promotable(each) for each in beside)
         ):
             continue
         other = min(beside or first or providers)
         what = "doesn't start after it" if beside or pacemaker.clone_of(other) else "may run on another node"
-        own, top = pacemaker.top(id_), pacemaker.top(other)
-        if own == top:
-            todo = f"Move {other} before {id_} in their group."
-        elif id_ in relations.with_earlier(other):
-            todo = f"Reverse the order constraints, so that {other} starts before {id_}."
-        else:
-            action, role = (":promote", ":Promoted") if _is_promotable(pacemaker, other) else (":start", "")
-            missing = [] if other in first else [f"`order {own}-after-{top} Mandatory: {top}{action} {own}:start`"]
-            missing += [] if beside else [f"`colocation {own}-with-{top} inf: {own} {top}{role}`"]
-            todo = f"Add the missing constraints. In crmsh: {' and '.join(missing)}."
+        todo = _to_follow(pacemaker, relations, id_, other, is_ordered=other in first, is_beside=bool(beside))
         if len(beside or first or providers) > 1:
             other, todo = " or ".join(sorted(beside or first or providers)), ""
         yield Hit(primitive.spot, f"{id_} needs {other}, but {what}", todo)
+
+
+def _to_follow(
+    pacemaker: Pacemaker, relations: Relations, id_: str, other: str, *, is_ordered: bool, is_beside: bool
+) -> str:
+    """How a resource comes to run after another one and beside it, without a loss of instances or an early address."""
+    own, top = pacemaker.top(id_), pacemaker.top(other)
+    group = next((each for each in pacemaker.primitives[other].within if pacemaker.holders[each].kind == "group"), "")
+    if own == top:
+        for name in ("ordered", "collocated"):
+            if not is_true(pacemaker.meta(group, name), default=True):
+                return f"Set `{name}=true` for the group {group}, and put {other} before {id_}."
+        return f"Move {other} before {id_} in their group."
+    is_cloned = pacemaker.instances(id_) > 1 and not pacemaker.clone_of(other)
+    has_address = any(ADDRESS in agent_of(pacemaker.primitives[each]).provides for each in pacemaker.members_of(top))
+    if is_cloned or (has_address and agent_of(pacemaker.primitives[id_]).before_address):
+        where = f"the group {group}, directly after {other}" if group else f"a group after {other}"
+        return f"Move {id_} {'out of its clone and ' * is_cloned}into {where}, and delete its own constraints."
+    if id_ in relations.with_earlier(other):
+        return f"Reverse the order constraints, so that {other} starts before {id_}."
+    action, role = (":promote", ":Promoted") if pacemaker.is_promotable(other) else (":start", "")
+    missing = [] if is_ordered else [f"`order {own}-after-{top} Mandatory: {top}{action} {own}:start`"]
+    missing += [] if is_beside else [f"`colocation {own}-with-{top} inf: {own} {top}{role}`"]
+    return f"Add the missing constraints. In crmsh: {' and '.join(missing)}."
 
 
 @on_pacemaker("lock-manager-missing", WARNING)
@@ -113,10 +125,11 @@ def locks_are_frozen_without_quorum(pacemaker: Pacemaker, _: Evidence) -> Found:
     Fix: Set `no-quorum-policy=freeze`.
     """
     policy = (pacemaker.property("no-quorum-policy") or "stop").lower()
-    for primitive in pacemaker.primitives.values() if policy in ("stop", "demote") else ():
-        if agent_of(primitive).freezes:
-            what = f"{primitive.id} runs DLM, but `no-quorum-policy` is {policy}"
-            yield Hit(property_spot(pacemaker, "no-quorum-policy"), what)
+    freezing = [id_ for id_, each in pacemaker.primitives.items() if agent_of(each).freezes]
+    daemons = _providers(pacemaker).get(DLM, set())
+    for id_ in (sorted(daemons) or freezing[:1]) if policy in ("stop", "demote") else ():
+        what = f"{id_} {'runs' if daemons else 'uses'} DLM, but `no-quorum-policy` is {policy}"
+        yield Hit(property_spot(pacemaker, "no-quorum-policy"), what)
 
 
 @on_pacemaker("address-before-export", WARNING)
@@ -129,17 +142,21 @@ def clients_arrive_after_the_exports(pacemaker: Pacemaker, _: Evidence) -> Found
     Fix: Start the address after the exports. If the server must bind to it, block the port with `portblock` until
     the exports have started.
     """
-    relations, addresses = Relations(pacemaker), _providers(pacemaker).get(ADDRESS, set())
+    relations, providers = Relations(pacemaker), _providers(pacemaker)
     for id_, primitive in pacemaker.primitives.items():
-        earlier = relations.with_earlier(id_) if agent_of(primitive).before_address else set()
-        if not any(pacemaker.primitives[each].agent.endswith(":portblock") for each in earlier):
-            for address in sorted(earlier & addresses):
-                yield Hit(pacemaker.primitives[address].spot, f"{address} starts before {id_}")
+        agent = agent_of(primitive)
+        mounts = sorted(each for need in agent.waits_for for thing in need for each in providers.get(thing, ()))
+        for last in (id_, *mounts) if agent.before_address else ():
+            earlier = relations.with_earlier(last)
+            if not any(pacemaker.primitives[each].agent.endswith(":portblock") for each in earlier):
+                for address in sorted(earlier & providers.get(ADDRESS, set())):
+                    what = f"{address} starts before {last}" + (f", which {id_} exports" if last != id_ else "")
+                    yield Hit(pacemaker.primitives[address].spot, what)
 
 
 @on_pacemaker("server-without-address", WARNING)
 def an_address_follows_the_server(pacemaker: Pacemaker, _: Evidence) -> Found:
-    """The address of a replicated database runs with its primary, and that of NFS or iSCSI with the exports.
+    """An address runs with its server: the primary of a database, a web server, or the exports of NFS or iSCSI.
 
     No address follows this server, and one address follows nothing. Its clients may reach a replica or an idle node.
 
@@ -148,15 +165,17 @@ def an_address_follows_the_server(pacemaker: Pacemaker, _: Evidence) -> Found:
     """
     relations, addresses = Relations(pacemaker, least=-FOREVER), _providers(pacemaker).get(ADDRESS, set())
     ruled = {id_ for id_ in addresses if any(each.rule for each in pacemaker.locations_of[id_])}
-    for id_, primitive in pacemaker.primitives.items():
-        agent = agent_of(primitive)
+    agents = {id_: agent_of(each) for id_, each in pacemaker.primitives.items()}
+    # An address without constraints may be for a server that runs on every node.
+    is_served = any(each.serves and pacemaker.clone_of(id_) for id_, each in agents.items())
+    for id_, agent in agents.items():
         is_server = (
             agent.one_primary
-            if _is_promotable(pacemaker, id_)
-            else agent.before_address and not pacemaker.clone_of(id_)
+            if pacemaker.is_promotable(id_)
+            else (agent.before_address or (agent.serves and not is_served)) and not pacemaker.clone_of(id_)
         )
         if is_server and addresses.isdisjoint(relations.with_colocated(id_)):
-            for address in sorted(addresses - ruled):
+            for address in sorted(addresses - ruled - relations.with_earlier(id_)):  # see `order-without-colocation`
                 if relations.with_colocated(address) | relations.with_earlier(address) <= addresses:
                     yield Hit(
                         pacemaker.primitives[address].spot, f"nothing keeps {address} on the active node of {id_}"

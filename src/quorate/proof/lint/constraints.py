@@ -1,7 +1,10 @@
 """Constraints: resources must run on the right node, start in the right order, and be able to fail over."""
 
+import re
+from dataclasses import replace
+
 from quorate.proof.evidence import Evidence, Pacemaker
-from quorate.proof.evidence.kinds import ADDRESSES, DRBD, FILESYSTEMS
+from quorate.proof.evidence.kinds import ADDRESSES, DRBD, WATCHES
 from quorate.proof.evidence.pacemaker import (
     FOREVER,
     REMOTE,
@@ -14,12 +17,14 @@ from quorate.proof.evidence.pacemaker import (
     value,
 )
 from quorate.proof.lint.agent_table import agent_of
-from quorate.proof.lint.relations import Relations
-from quorate.proof.lint.resources import PROMOTED
+from quorate.proof.lint.relations import Relations, has_one_primary
+from quorate.proof.lint.resources import PROMOTED, locations, places, share_one_node
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker
 
-_EARLY = (*ADDRESSES, "ocf:heartbeat:IPv6addr", "ocf:heartbeat:SendArp")
+_EARLY = (*ADDRESSES, "ocf:heartbeat:SendArp")
 """May start before the data is available: clients then get a refusal at once instead of a time-out."""
+_FOR_ADDRESS = re.compile(r"ocf:\w+:(SendArp|IPsrcaddr|Route|portblock|MailTo|azure-lb|aws[ev]ip|\w+-vpc-move-\w+)")
+"""Agents that accompany an address, but serve no client."""
 _INSTEAD = {"promote": "start", "demote": "stop"}
 _HANDLERS = ("drbd-fence-by-handler-", "quorate-fence-")
 
@@ -32,24 +37,13 @@ def mandatory(pacemaker: Pacemaker) -> list[Order]:
 def _is_drbd(pacemaker: Pacemaker, id_: str) -> bool:
     """Whether this is a promotable clone of DRBD's agent, or a resource in one."""
     agents = {pacemaker.primitives[each].agent for each in pacemaker.members_of(id_)}
-    return not agents.isdisjoint(DRBD) and _is_promotable(pacemaker, id_)
-
-
-def _has_one_primary(pacemaker: Pacemaker, id_: str) -> bool:
-    """Whether only one instance of a promotable clone is promoted."""
-    clone = pacemaker.holders.get(pacemaker.top(id_))
-    return clone is not None and clone.primaries == 1
+    return not agents.isdisjoint(DRBD) and pacemaker.is_promotable(id_)
 
 
 def _needs_promotion(pacemaker: Pacemaker, id_: str) -> bool:
     """Whether the instances of a promotable clone do nothing before their promotion."""
     agents = {pacemaker.primitives[each].agent for each in pacemaker.members_of(id_)}
-    return not agents.isdisjoint((*DRBD, "ocf:heartbeat:galera")) and _is_promotable(pacemaker, id_)
-
-
-def _is_promotable(pacemaker: Pacemaker, id_: str) -> bool:
-    around = [id_, *(pacemaker.primitives[id_].within if id_ in pacemaker.primitives else ())]
-    return any(each in pacemaker.holders and pacemaker.holders[each].promotable for each in around)
+    return not agents.isdisjoint((*DRBD, "ocf:heartbeat:galera")) and pacemaker.is_promotable(id_)
 
 
 @on_pacemaker("constraint-unresolved", ERROR)
@@ -102,10 +96,10 @@ def constraints_name_possible_roles(pacemaker: Pacemaker, _: Evidence) -> Found:
         named += [(one, one.resource, one.role), (one, one.other, one.other_role)]
     for order in pacemaker.orders:
         named += [(order, order.first, order.first_action), (order, order.then, order.then_action)]
-    applied = {each.id for each, id_, _ in roles if _is_promotable(pacemaker, id_)}  # by a pattern or a set
+    applied = {each.id for each, id_, _ in roles if pacemaker.is_promotable(id_)}  # by a pattern or a set
     for each, id_, word in named:
         members = pacemaker.members_of(id_)
-        if not members or each.id in applied or any(_is_promotable(pacemaker, member) for member in members):
+        if not members or each.id in applied or any(pacemaker.is_promotable(member) for member in members):
             continue
         if word.lower() in (*PROMOTED, "unpromoted", "slave", *_INSTEAD):
             todo = f"Write the action `{_INSTEAD[word]}` for {id_}." if word in _INSTEAD else ""
@@ -124,11 +118,16 @@ def colocations_name_the_promoted_role(pacemaker: Pacemaker, _: Evidence) -> Fou
     with_primary = {
         (each.resource, each.other) for each in pacemaker.colocations if each.other_role.lower() in PROMOTED
     }
-    for each in pacemaker.colocations:
+    with_any = [each for each in pacemaker.colocations if each.other_role.lower() in ("", "started")]
+    with_any = [each for each in with_any if each.score > 0 and pacemaker.is_promotable(each.other)]
+    others = Relations(replace(pacemaker, colocations=tuple({*pacemaker.colocations}.difference(with_any))))
+    for each in with_any:
         follower = pacemaker.members_of(each.resource)[:1]
-        if each.score <= 0 or each.other_role or not follower or (each.resource, each.other) in with_primary:
+        if not follower or (each.resource, each.other) in with_primary:
             continue
-        alone = pacemaker.clone_of(follower[0]) is None and _has_one_primary(pacemaker, each.other)
+        if others.with_colocated(each.resource).intersection(pacemaker.members_of(each.other)):
+            continue  # further constraints tie it to a role
+        alone = pacemaker.clone_of(follower[0]) is None and has_one_primary(pacemaker, each.other)
         if _is_drbd(pacemaker, each.other) or alone:
             yield Hit(
                 each.spot, f"{each.resource} is colocated with any instance of {each.other}, not with the promoted one"
@@ -144,9 +143,11 @@ def orders_wait_for_the_promotion(pacemaker: Pacemaker, _: Evidence) -> Found:
     Fix: Set `first-action="promote" then-action="start"` in the constraint. In crmsh: `order NAME Mandatory:
     CLONE:promote FILESYSTEM:start`.
     """
+    after = _predecessors(pacemaker)
     for each in mandatory(pacemaker):
-        early = each.first_action != "promote" and each.then_action == "start"
-        if early and _needs_promotion(pacemaker, each.first):
+        if not (each.first_action == each.then_action == "start" and _needs_promotion(pacemaker, each.first)):
+            continue
+        if not all(_waits_for_promotion(after, id_, each.first, pacemaker) for id_ in pacemaker.members_of(each.then)):
             yield Hit(each.spot, f"{each.then} waits for the start of {each.first}, not for its promotion")
 
 
@@ -161,7 +162,7 @@ def colocated_resources_are_ordered(pacemaker: Pacemaker, _: Evidence) -> Found:
     """
     after = _predecessors(pacemaker)
     for each in pacemaker.colocations:
-        to_primary = each.other_role.lower() in PROMOTED and _is_promotable(pacemaker, each.other)
+        to_primary = each.other_role.lower() in PROMOTED and pacemaker.is_promotable(each.other)
         is_beside = each.role.lower() in PROMOTED  # two primaries on one node don't need each other
         if each.score != FOREVER or not to_primary or is_beside:
             continue
@@ -184,33 +185,81 @@ def _dependents(pacemaker: Pacemaker, each: Colocation) -> list[str]:
 
 @on_pacemaker("order-without-colocation", WARNING)
 def ordered_resources_are_colocated(pacemaker: Pacemaker, _: Evidence) -> Found:
-    """A resource that starts after a file system or a primary runs on the same node.
+    """A resource runs on the node of the file system, the primary or the address with which it is ordered.
 
     With an order constraint alone, Pacemaker may mount the file system on one node and start the service on another.
-    Or it starts the address of a database on the node of a replica.
+    Or it starts an address on a node without its server, and clients reach nothing.
 
     Fix: Add a colocation constraint with the score `INFINITY`, or put both resources into a group.
     """
     required, preferred = Relations(pacemaker), Relations(pacemaker, least=1)
-    for each in mandatory(pacemaker):
-        if each.first_action not in ("start", "promote") or each.then_action != "start":
+    for each in pacemaker.orders:
+        first, then = each.first, each.then
+        needed, later = ([pacemaker.primitives[id_] for id_ in pacemaker.members_of(one)] for one in (first, then))
+        if not ({each.first_action, each.then_action} <= {"start", "promote"} and needed and later):
             continue
-        needed = [pacemaker.primitives[id_] for id_ in pacemaker.members_of(each.first)]
-        later = [pacemaker.primitives[id_] for id_ in pacemaker.members_of(each.then)]
-        is_local = any(_is_node_local(one) for one in needed)
-        if (
-            not (is_local or _is_for_address(pacemaker, preferred, each))
-            or not later
-            or any(one.is_fencing for one in later)
-        ):
+        if any(one.is_fencing for one in later) or share_one_node(pacemaker, first, then):
             continue
-        if pacemaker.clone_of(later[0].id) and pacemaker.clone_of(needed[0].id):
-            continue  # both run on every node
-        if (required if is_local else preferred).with_colocated(each.then).isdisjoint(one.id for one in needed):
-            role = ":Promoted" if _is_promotable(pacemaker, each.first) else ""
-            line = f"colocation {each.then}-with-{each.first} inf: {each.then} {each.first}{role}"
-            todo = f"Add a colocation. In crmsh: `{line}`."
-            yield Hit(each.spot, f"{each.then} starts after {each.first}, but may run on another node", todo)
+        is_local = any(map(_is_node_local, needed))
+        is_needed = each.kind.lower() != "optional" and each.then_action == "start"
+        if is_needed and (is_local or _is_for_address(pacemaker, preferred, each)):
+            follower, leader, relations = then, first, required if is_local else preferred
+            is_shared = pacemaker.clone_of(needed[0].id) or any(one.agent in ADDRESSES for one in needed)
+            if pacemaker.clone_of(later[0].id) and is_shared:
+                continue  # both run on every node, or the clone is a client
+        elif _lacks_server(pacemaker, preferred, first, then):
+            follower, leader, relations = first, then, preferred
+        elif _lacks_server(pacemaker, preferred, then, first):
+            follower, leader, relations = then, first, preferred
+        else:
+            continue
+        beside = relations.with_colocated(follower)
+        if beside.isdisjoint(pacemaker.members_of(leader)) and not _are_apart(pacemaker, required, first, then):
+            what = f"{then} starts after {first}, but may run on another node"
+            yield Hit(each.spot, what, _to_colocate(pacemaker, follower, leader))
+
+
+def _to_colocate(pacemaker: Pacemaker, follower: str, leader: str) -> str:
+    """How a resource comes to run beside another one, without a loss of instances."""
+    if pacemaker.instances(follower) > 1:
+        return f"Run {leader} on all nodes of {follower}, or take the resource out of its clone and add a colocation."
+    role = ":Promoted" if pacemaker.is_promotable(leader) else ""
+    todo = f"Add a colocation. In crmsh: `colocation {follower}-with-{leader} inf: {follower} {leader}{role}`."
+    if places(pacemaker, follower, pacemaker.nodes).isdisjoint(places(pacemaker, leader, pacemaker.nodes)):
+        todo += " Before that, change the location constraints: they leave no node for both."
+    return todo
+
+
+def _are_apart(pacemaker: Pacemaker, relations: Relations, one: str, other: str) -> bool:
+    """Whether a colocation is meant to keep two resources on different nodes."""
+    sides = [relations.with_colocated(id_) for id_ in (one, other)]
+    return any(
+        here.intersection(pacemaker.members_of(each.resource)) and there.intersection(pacemaker.members_of(each.other))
+        for each in pacemaker.colocations
+        for here, there in (sides, sides[::-1])
+        if each.score < 0
+    )
+
+
+def _lacks_server(pacemaker: Pacemaker, relations: Relations, address: str, server: str) -> bool:
+    """Whether an address runs with no server, and may run on a node without this one."""
+    known, unrelated = pacemaker.primitives, (*ADDRESSES, *WATCHES, REMOTE)
+    if pacemaker.instances(address) > 1 or all(
+        known[id_].agent not in ADDRESSES for id_ in pacemaker.members_of(address)
+    ):
+        return False
+    if all(known[id_].agent in unrelated or known[id_].is_fencing for id_ in pacemaker.members_of(server)):
+        return False
+    for each in (known[id_] for id_ in relations.with_colocated(address)):
+        if not (each.agent in unrelated or _FOR_ADDRESS.fullmatch(each.agent) or _is_node_local(each)):
+            return False
+    if pacemaker.instances(server) == 1:
+        return True
+    if any(each.conditional for each in locations(pacemaker, address)):
+        return False  # it may follow an attribute that the server's agent sets
+    nodes = places(pacemaker, server, pacemaker.members)
+    is_everywhere = pacemaker.instances(server) >= len(nodes) and nodes >= places(pacemaker, address, pacemaker.members)
+    return has_one_primary(pacemaker, server) or not is_everywhere
 
 
 def _is_for_address(pacemaker: Pacemaker, relations: Relations, order: Order) -> bool:
@@ -218,7 +267,7 @@ def _is_for_address(pacemaker: Pacemaker, relations: Relations, order: Order) ->
     instead.
     """
     known = pacemaker.primitives
-    is_primary = order.first_action == "promote" and _has_one_primary(pacemaker, order.first)
+    is_primary = order.first_action == "promote" and has_one_primary(pacemaker, order.first)
     is_export = any(
         agent_of(known[id_]).before_address and not pacemaker.clone_of(id_) for id_ in pacemaker.members_of(order.first)
     )
@@ -230,7 +279,7 @@ def _is_for_address(pacemaker: Pacemaker, relations: Relations, order: Order) ->
 
 def _is_node_local(primitive: Primitive) -> bool:
     """Whether only processes on the same node can use a resource."""
-    return primitive.agent in (*DRBD, *FILESYSTEMS, "ocf:heartbeat:LVM", "ocf:heartbeat:LVM-activate")
+    return any(each.startswith(("mount ", "lvm ", "device ", "drbd")) for each in agent_of(primitive).provides)
 
 
 @on_pacemaker("order-loop", ERROR)
@@ -303,23 +352,21 @@ def every_resource_has_two_nodes(pacemaker: Pacemaker, evidence: Evidence) -> Fo
     Fix: Change or delete the location constraint, so that a second node may run the resource.
     """
     nodes = evidence.nodes or pacemaker.members
-    symmetric = is_true(pacemaker.property("symmetric-cluster"), default=True)
     if len(nodes) < 2:
         return
     everywhere = {*nodes, *(name for name, node in pacemaker.nodes.items() if node.kind != "bundle")}
     for id_ in dict.fromkeys(pacemaker.top(each) for each in pacemaker.primitives):
-        inner = {id_, *pacemaker.members_of(id_)}
         members = [pacemaker.primitives[each] for each in pacemaker.members_of(id_)]
         if not members or any(each.is_fencing or each.agent == REMOTE for each in members):
             continue
-        mine = [each for each in pacemaker.locations if inner & set(each.resources) and not each.rule and each.node]
-        mine = [each for each in mine if not each.id.startswith("cli-")]
-        banned = {each.node for each in mine if each.score == -FOREVER}
-        allowed = {each.node for each in mine if each.score > -FOREVER}
-        places = everywhere - banned if symmetric else allowed - banned
-        is_guest = any(node in places and pacemaker.nodes[node].kind == "guest" for node in pacemaker.nodes)
-        if len(places) == 1 and mine and not is_guest:  # a guest node fails over itself
-            yield Hit(mine[0].spot, f"{id_} may only run on {', '.join(places)}")
+        mine = [each for each in locations(pacemaker, id_) if not each.id.startswith(("cli-", *_HANDLERS))]
+        running = [each for each in mine if each.role.lower() not in PROMOTED]
+        for verb, counting in (("run", running), ("be promoted", mine if pacemaker.is_promotable(id_) else [])):
+            left = pacemaker.allowed(counting, everywhere)
+            is_guest = any(node in left and pacemaker.nodes[node].kind == "guest" for node in pacemaker.nodes)
+            if len(left) == 1 and counting and not is_guest:  # a guest node fails over itself
+                yield Hit(counting[0].spot, f"{id_} may only {verb} on {min(left)}")
+                break
 
 
 def _predecessors(pacemaker: Pacemaker) -> dict[str, set[str]]:
@@ -335,7 +382,7 @@ def _predecessors(pacemaker: Pacemaker) -> dict[str, set[str]]:
         previous = ""
         for child in holder.children if holder.kind == "group" else ():
             found.setdefault(child, set()).add(f"{holder.id}<")
-            if previous:
+            if previous and is_true(pacemaker.meta(holder.id, "ordered"), default=True):
                 found[child].add(f"{previous}!")
             previous = child
     return found
@@ -379,7 +426,7 @@ def clones_wait_for_their_own_node(pacemaker: Pacemaker, _: Evidence) -> Found:
             continue
         clone = clones[0]
         assert clone
-        several = all(score(value(each.meta, "clone-max"), 2) > 1 for each in clones if each)
+        several = all(score(value(each.options, "clone-max"), 2) > 1 for each in clones if each)
         if several and not is_true(pacemaker.meta(clone.id, "interleave")):
             what = f"{clone.id} waits for all instances of {pacemaker.top(other)}, because it has no `interleave=true`"
             yield Hit(clone.spot, what)

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 
 from quorate.proof.evidence import Evidence, HostFacts, Spot
+from quorate.proof.evidence.kinds import daemon_of
 from quorate.proof.evidence.pacemaker import Primitive
 from quorate.proof.lint.addresses import floating
 from quorate.proof.lint.hosts import spot
@@ -12,7 +13,6 @@ from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_host
 
 _SERVER = re.compile(r"(server|mysqld|mariadb|mariadbd|galera)(-[\d.]+)?")
 _DIRECTORIES = ("/etc/my.cnf", "/etc/mysql/", "/etc/my.cnf.d/")
-_AGENTS = ("mysql", "mariadb", "galera")
 
 
 def settings(host: HostFacts) -> dict[str, tuple[str, Spot]]:
@@ -44,7 +44,7 @@ def servers(evidence: Evidence) -> Iterator[tuple[HostFacts, dict[str, tuple[str
 
 
 def _is_server(primitive: Primitive) -> bool:
-    return primitive.agent.rpartition(":")[2] in _AGENTS
+    return daemon_of(primitive.agent) == "mysql"
 
 
 def _runs_database(evidence: Evidence) -> bool:

@@ -5,7 +5,9 @@ from collections.abc import Iterator
 
 from quorate.proof.evidence import Drbd, Evidence, Pacemaker
 from quorate.proof.evidence.drbd import Resource
+from quorate.proof.evidence.kinds import daemon_of
 from quorate.proof.evidence.pacemaker import is_true, value
+from quorate.proof.lint.agent_table import LOCK_MANAGERS
 from quorate.proof.lint.hosts import spot
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, drbd_primitives, on_drbd, on_hosts
 
@@ -20,8 +22,6 @@ FENCING_MOVED = (9, 29)
 
 CONNECTED = ("Connected", "VerifyS", "VerifyT")
 """States of a connection with current data on both sides. `drbdadm verify` compares them without a risk."""
-SHARED_DISK_AGENTS = ("ocf:pacemaker:controld", "ocf:heartbeat:lvmlockd", "ocf:heartbeat:clvm", "ocf:lvm2:clvmd")
-"""Agents of lock managers, with which several nodes may use one disk."""
 VIRTUAL_MACHINES = ("ocf:heartbeat:VirtualDomain", "ocf:heartbeat:Xen")
 """Agents that can move a running machine. Its disk is then open on both nodes for a moment."""
 
@@ -29,7 +29,7 @@ VIRTUAL_MACHINES = ("ocf:heartbeat:VirtualDomain", "ocf:heartbeat:Xen")
 def shares_disks(pacemaker: Pacemaker) -> bool:
     """Whether several nodes use a disk at the same time: with a cluster file system, or during a live migration."""
     return any(
-        primitive.agent in SHARED_DISK_AGENTS
+        daemon_of(primitive.agent) in LOCK_MANAGERS
         or (primitive.agent in VIRTUAL_MACHINES and is_true(pacemaker.meta(primitive.id, "allow-migrate")))
         or (value(primitive.parameters, "fstype") or "").lower() in ("gfs2", "ocfs2")
         for primitive in pacemaker.primitives.values()

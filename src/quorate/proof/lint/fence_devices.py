@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator
 
 from quorate.node.agents import fence_parameters
 from quorate.proof.evidence import Pacemaker
-from quorate.proof.evidence.pacemaker import FOREVER, Primitive, is_true, seconds, value
+from quorate.proof.evidence.pacemaker import Primitive, is_true, seconds, value
 
 KDUMP, WATCHDOG = "fence_kdump", "fence_watchdog"
 NEED_HELP = {
@@ -66,9 +66,14 @@ def fencing_enabled(pacemaker: Pacemaker) -> bool:
     return is_true(pacemaker.property("stonith-enabled"), default=True)
 
 
+def _request(pacemaker: Pacemaker) -> str:
+    """The action that Pacemaker asks of a device. Each action has its own parameters."""
+    return "reboot" if (pacemaker.property("stonith-action") or "reboot").lower() == "reboot" else "off"
+
+
 def time_limit(pacemaker: Pacemaker, device: Primitive) -> float:
     """Seconds until an attempt with this device counts as failed."""
-    own = seconds(value(device.parameters, "pcmk_reboot_timeout", "pcmk_off_timeout"))
+    own = seconds(value(device.parameters, f"pcmk_{_request(pacemaker)}_timeout"))
     return own or seconds(pacemaker.property("stonith-timeout")) or 60.0
 
 
@@ -78,20 +83,11 @@ def agent_delays(device: Primitive) -> float:
 
 
 def users(pacemaker: Pacemaker, device: Primitive, nodes: Collection[str]) -> set[str]:
-    """Those of the nodes that may use a device. Rules about anything but a node's name count as permissive."""
-    allowed = {*nodes} if is_true(pacemaker.property("symmetric-cluster"), default=True) else set()
-    banned: set[str] = set()
-    for each in pacemaker.locations_of[device.id]:
-        named = {node for node in nodes if not each.node or (node == each.node) != each.negated}
-        if each.score > -FOREVER:
-            allowed |= named
-        elif each.node:
-            banned |= named
-    return allowed - banned
+    """Those of the nodes that may use a device."""
+    return pacemaker.allowed(pacemaker.locations_of[device.id], nodes)
 
 
 def cuts_off(pacemaker: Pacemaker, device: Primitive) -> bool:
     """Whether the success of a device means that the node is off, or has lost its disks."""
-    request = "reboot" if (pacemaker.property("stonith-action") or "reboot").lower() == "reboot" else "off"
-    action = value(device.parameters, f"pcmk_{request}_action")
+    action = value(device.parameters, f"pcmk_{_request(pacemaker)}_action")
     return agent_name(device) not in WITHOUT_EFFECT and action not in ("on", "list", "status", "monitor", "metadata")

@@ -77,8 +77,8 @@ def no_device_is_disabled(pacemaker: Pacemaker, _: Evidence) -> Found:
     Fix: Run `crm resource start DEVICE` or `pcs stonith enable DEVICE`, or delete the device.
     """
     for primitive in pacemaker.primitives.values():
-        if primitive.is_fencing and (value(primitive.meta, "target-role") or "").lower() == "stopped":
-            yield Hit(primitive.meta["target-role"].spot, f"the fence device {primitive.id} is disabled")
+        if primitive.is_fencing and (value(primitive.options, "target-role") or "").lower() == "stopped":
+            yield Hit(primitive.options["target-role"].spot, f"the fence device {primitive.id} is disabled")
 
 
 @on_pacemaker("fence-for-show", ERROR)

@@ -2,19 +2,33 @@
 
 import math
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from quorate.proof.evidence import Evidence, Pacemaker, Spot
 from quorate.proof.evidence.kinds import DRBD
-from quorate.proof.evidence.pacemaker import FOREVER, Operation, Primitive, is_true, score, seconds, value
+from quorate.proof.evidence.pacemaker import (
+    FOREVER,
+    Holder,
+    Location,
+    Operation,
+    Pair,
+    Primitive,
+    is_true,
+    score,
+    seconds,
+    value,
+)
 from quorate.proof.lint.drbd import shares_disks
 from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.hosts import spot
+from quorate.proof.lint.relations import Relations, has_one_primary
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_hosts, on_pacemaker, property_spot
 
 ROLES = frozenset({"", "started", "stopped", "promoted", "unpromoted", "master", "slave"})
 PROMOTED = frozenset({"promoted", "master"})
 CURRENT_ROLES = {"master": "Promoted", "slave": "Unpromoted"}
+LEFT_FAILED = ("ignore", "nothing", "block")
+"""The values of `on-fail` with which Pacemaker doesn't recover a resource."""
 DROPPED_AGENTS = ("ocf:openstack:", "upstart:", "heartbeat:", "nagios:")
 """Agents that current releases no longer ship or run (Pacemaker 3.0's release notes; Debian for openstack)."""
 
@@ -28,6 +42,34 @@ def monitors(primitive: Primitive) -> list[Operation]:
     """The recurring monitors of a resource that Pacemaker runs."""
     recurring = [each for each in primitive.operations if each.name == "monitor" and each.interval]
     return [each for each in recurring if each.enabled and each.has_role]
+
+
+def places(pacemaker: Pacemaker, id_: str, nodes: Collection[str]) -> set[str]:
+    """Those of the nodes on which location constraints let a resource run, in any role."""
+    return pacemaker.allowed((each for each in locations(pacemaker, id_) if each.role.lower() not in PROMOTED), nodes)
+
+
+def share_one_node(pacemaker: Pacemaker, *ids: str) -> bool:
+    """Whether location constraints leave only one node to all of these resources."""
+    return len({node for id_ in ids for node in places(pacemaker, id_, pacemaker.nodes)}) == 1
+
+
+def locations(pacemaker: Pacemaker, id_: str) -> list[Location]:
+    """The location constraints of a resource, of those in it, and of those around it."""
+    return [*dict.fromkeys(each for member in pacemaker.members_of(id_) for each in pacemaker.locations_of[member])]
+
+
+def _settings(pacemaker: Pacemaker, resources: Iterable[Primitive | Holder], name: str) -> Iterator[tuple[str, Pair]]:
+    """Each value of a meta attribute that always applies to one of the resources, with the name of its owner."""
+    owners = {each.meta[name]: each.id for each in pacemaker.resources if name in each.meta}
+    for pair in dict.fromkeys(each.options[name] for each in resources if name in each.options):
+        if not pair.conditional:
+            yield owners.get(pair, "rsc_defaults"), pair
+
+
+def _is_on(pair: Pair | None) -> bool:
+    """Whether an option is always true. One with a rule is for a planned time."""
+    return pair is not None and not pair.conditional and is_true(pair.value)
 
 
 def default_spot(pacemaker: Pacemaker, name: str) -> Spot:
@@ -160,9 +202,13 @@ def failures_lead_to_a_recovery(pacemaker: Pacemaker, _: Evidence) -> Found:
     Fix: Delete `on-fail`. Pacemaker then restarts a resource after a failed monitor, and fences the node after a failed
     stop.
     """
-    for primitive in service_resources(pacemaker):
-        for each in primitive.operations:
-            if each.on_fail in ("ignore", "block") and fencing_enabled(pacemaker):
+    for primitive in service_resources(pacemaker) if fencing_enabled(pacemaker) else ():
+        for each in (*primitive.operations, *(pacemaker.operation(primitive.id, name) for name in ("start", "stop"))):
+            if each.on_fail not in LEFT_FAILED or not each.enabled:
+                continue
+            if default := each.defaults.get("on-fail"):
+                yield Hit(default.spot, f"op_defaults has `on-fail={each.on_fail}`")
+            else:
                 yield Hit(each.spot, f"{primitive.id} has `on-fail={each.on_fail}` for its {each.name}")
 
 
@@ -177,7 +223,7 @@ def resources_stay(pacemaker: Pacemaker, _: Evidence) -> Found:
     Keep it below those of colocations that keep resources apart.
     """
     for primitive in service_resources(pacemaker):
-        if pacemaker.clone_of(primitive.id) or pacemaker.is_conditional("resource-stickiness"):
+        if pacemaker.clone_of(primitive.id) or pacemaker.is_conditional(primitive.id, "resource-stickiness"):
             continue
         if score(pacemaker.meta(primitive.id, "resource-stickiness")) <= 0:
             yield Hit(default_spot(pacemaker, "resource-stickiness"), "`resource-stickiness` is not set or 0")
@@ -193,25 +239,42 @@ def preferences_are_weaker_than_stickiness(pacemaker: Pacemaker, _: Evidence) ->
 
     Fix: Lower the constraint's score below `resource-stickiness`, or delete the constraint.
     """
-    for each in pacemaker.locations:
-        if each.rule or each.score <= 0 or each.id.startswith(("cli-", "drbd-fence-", "quorate-fence-")):
-            continue
-        for id_ in each.resources:
-            members = [pacemaker.primitives[name] for name in pacemaker.members_of(id_)]
-            symmetric = is_true(pacemaker.property("symmetric-cluster"), default=True)
-            if not members or all(member.is_fencing for member in members):
+    relations = Relations(pacemaker)
+    for each in filter(_is_preference, pacemaker.locations):
+        for id_ in each.resources if each.score > 0 else ():
+            members = pacemaker.members_of(id_)
+            if all(pacemaker.primitives[name].is_fencing for name in members):
                 continue
-            others = [
-                other.score for other in pacemaker.locations if id_ in other.resources and other.node != each.node
-            ]
-            elsewhere = max([score for score in others if score > -FOREVER], default=0.0 if symmetric else -FOREVER)
-            stickiness = score(pacemaker.meta(members[0].id, "resource-stickiness"))
-            clone = pacemaker.clone_of(members[0].id)
-            if clone and each.role.lower() not in PROMOTED:
+            is_single = (
+                has_one_primary(pacemaker, id_) if each.role.lower() in PROMOTED else not pacemaker.clone_of(members[0])
+            )
+            moving = {*members, *(name for name in relations.with_colocated(id_) if not pacemaker.clone_of(name))}
+            if not is_single or any(pacemaker.is_conditional(name, "resource-stickiness") for name in moving):
                 continue
-            if elsewhere > -FOREVER and each.score - elsewhere > stickiness * max(len(members), 1):
+            scores = _preferences(pacemaker, moving)
+            here, elsewhere = scores.pop(each.node, -FOREVER), max(scores.values(), default=FOREVER)
+            stickiness = sum(score(pacemaker.meta(name, "resource-stickiness")) for name in moving)
+            if here - elsewhere > stickiness:
                 what = f"{id_} prefers {each.node} by {_score_text(each.score)}"
-                yield Hit(each.spot, f"{what}, but its stickiness is {_score_text(stickiness)}")
+                whose = "its stickiness" if len(moving) == 1 else "the stickiness of all that moves with it"
+                yield Hit(each.spot, f"{what}, but {whose} is {_score_text(stickiness)}")
+
+
+def _is_preference(location: Location) -> bool:
+    """Whether a constraint is for one node, and permanent."""
+    is_temporary = location.id.startswith(("cli-", "drbd-fence-", "quorate-fence-"))
+    return not (location.conditional or location.negated or is_temporary)
+
+
+def _preferences(pacemaker: Pacemaker, ids: Collection[str]) -> dict[str, float]:
+    """By node that may run primitives together: the sum of their scores."""
+    found = [*dict.fromkeys(each for id_ in ids for each in pacemaker.locations_of[id_])]
+    found = [each for each in found if not each.id.startswith("cli-")]
+    scores = dict.fromkeys(pacemaker.allowed(found, pacemaker.nodes), 0.0)
+    for each in filter(_is_preference, found):
+        if each.node in scores:
+            scores[each.node] += each.score
+    return scores
 
 
 def _score_text(number: float) -> str:
@@ -227,9 +290,9 @@ def repeated_failures_move_a_resource(pacemaker: Pacemaker, _: Evidence) -> Foun
 
     Fix: Set the resource defaults `migration-threshold=3` and `failure-timeout=300s`.
     """
-    if pacemaker.is_conditional("migration-threshold"):
-        return
     for primitive in service_resources(pacemaker):
+        if pacemaker.is_conditional(primitive.id, "migration-threshold"):
+            continue
         threshold = score(pacemaker.meta(primitive.id, "migration-threshold"), FOREVER)
         if threshold in (0, FOREVER) and len(pacemaker.members) > 1:
             todo = f"Set the resource defaults `migration-threshold=3` and `failure-timeout={_long_enough(pacemaker)}`."
@@ -247,9 +310,9 @@ def failures_expire(pacemaker: Pacemaker, _: Evidence) -> Found:
 
     Fix: Set the resource default `failure-timeout`, for example to `300s`.
     """
-    if pacemaker.is_conditional("failure-timeout"):
-        return
     for primitive in service_resources(pacemaker):
+        if pacemaker.is_conditional(primitive.id, "failure-timeout"):
+            continue
         threshold = score(pacemaker.meta(primitive.id, "migration-threshold"), FOREVER)
         if 0 < threshold < FOREVER and not seconds(pacemaker.meta(primitive.id, "failure-timeout")):
             what = "`failure-timeout` is not set, so failures never expire"
@@ -280,10 +343,9 @@ def failures_outlast_operations(pacemaker: Pacemaker, _: Evidence) -> Found:
 
 def _counted(pacemaker: Pacemaker, primitive: Primitive) -> list[Operation]:
     """The operations whose failures count towards `migration-threshold`. A failed stop always leads to fencing."""
-    clone = pacemaker.clone_of(primitive.id)
-    names = {"promote"} if clone and clone.promotable else set()
-    names |= set() if is_true(pacemaker.property("start-failure-is-fatal"), default=True) else {"start"}
-    return [*monitors(primitive), *(each for each in primitive.operations if each.name in names)]
+    names = ["promote"] if pacemaker.is_promotable(primitive.id) else []
+    names += [] if is_true(pacemaker.property("start-failure-is-fatal"), default=True) else ["start"]
+    return [*monitors(primitive), *(pacemaker.operation(primitive.id, name) for name in names)]
 
 
 def _long_enough(pacemaker: Pacemaker) -> str:
@@ -305,7 +367,7 @@ def failed_starts_move_a_resource(pacemaker: Pacemaker, _: Evidence) -> Found:
     if is_true(pacemaker.property("start-failure-is-fatal"), default=True):
         return
     for primitive in service_resources(pacemaker):
-        if score(pacemaker.meta(primitive.id, "migration-threshold"), FOREVER) == FOREVER:
+        if score(pacemaker.meta(primitive.id, "migration-threshold"), FOREVER) in (0, FOREVER):
             yield Hit(
                 property_spot(pacemaker, "start-failure-is-fatal"),
                 f"a failed start of {primitive.id} is repeated on the same node forever",
@@ -323,18 +385,19 @@ def nothing_is_in_maintenance(pacemaker: Pacemaker, _: Evidence) -> Found:
     Fix: Set `maintenance-mode=false` for the cluster. For a node run `crm node ready NODE` or `pcs node unmaintenance
     NODE`. For a resource delete `maintenance` and `is-managed`.
     """
-    if is_true(pacemaker.property("maintenance-mode")):
+    if _is_on(pacemaker.properties.get("maintenance-mode")):
         yield Hit(property_spot(pacemaker, "maintenance-mode"), "the whole cluster is in maintenance mode")
     for node in pacemaker.nodes.values():
-        if (pair := node.attributes.get("maintenance")) and is_true(pair.value):
-            yield Hit(pair.spot, f"{node.name} is in maintenance mode")
-    for each in pacemaker.resources:
-        if (pair := each.meta.get("maintenance")) and is_true(pair.value):
-            yield Hit(pair.spot, f"{each.id} is in maintenance mode")
-        if (pair := each.meta.get("is-managed")) and not is_true(pair.value, default=True):
-            yield Hit(pair.spot, f"{each.id} has `is-managed=false`")
-    if (pair := pacemaker.defaults.get("is-managed")) and not is_true(pair.value, default=True):
-        yield Hit(pair.spot, "the resource default `is-managed` is false")
+        if _is_on(node.attributes.get("maintenance")):
+            yield Hit(node.attributes["maintenance"].spot, f"{node.name} is in maintenance mode")
+    for owner, pair in _settings(pacemaker, pacemaker.resources, "maintenance"):
+        if is_true(pair.value):
+            what = "the resource default `maintenance` is true"
+            yield Hit(pair.spot, f"{owner} is in maintenance mode" if pacemaker.has(owner) else what)
+    for owner, pair in _settings(pacemaker, pacemaker.resources, "is-managed"):
+        if not is_true(pair.value, default=True):
+            what = "the resource default `is-managed` is false"
+            yield Hit(pair.spot, f"{owner} has `is-managed=false`" if pacemaker.has(owner) else what)
 
 
 @on_pacemaker("standby-left-on", WARNING)
@@ -346,8 +409,8 @@ def no_node_is_in_standby(pacemaker: Pacemaker, _: Evidence) -> Found:
     Fix: Run `crm node online NODE` or `pcs node unstandby NODE`.
     """
     for node in pacemaker.nodes.values():
-        if (pair := node.attributes.get("standby")) and is_true(pair.value):
-            yield Hit(pair.spot, f"{node.name} is in standby")
+        if _is_on(node.attributes.get("standby")):
+            yield Hit(node.attributes["standby"].spot, f"{node.name} is in standby")
 
 
 @on_pacemaker("resource-stopped", WARNING)
@@ -359,11 +422,16 @@ def no_resource_is_disabled(pacemaker: Pacemaker, _: Evidence) -> Found:
 
     Fix: Run `crm resource start NAME` or `pcs resource enable NAME`, or delete the resource.
     """
-    for each in pacemaker.resources:
-        pair = each.meta.get("target-role")
-        fencing = isinstance(each, Primitive) and each.is_fencing
-        if pair and not fencing and pair.value.lower() in ("stopped", "unpromoted", "slave"):
-            yield Hit(pair.spot, f"{each.id} has `target-role={pair.value}`")
+    if _is_on(pacemaker.properties.get("stop-all-resources")):
+        where = property_spot(pacemaker, "stop-all-resources")
+        yield Hit(where, "`stop-all-resources` is true", "Set `stop-all-resources=false`.")
+    services = [*service_resources(pacemaker)]
+    promotable = [each for each in services if pacemaker.is_promotable(each.id)]
+    for resources, roles in ((services, ("stopped",)), (promotable, ("unpromoted", "slave"))):
+        for owner, pair in _settings(pacemaker, resources, "target-role"):
+            if pair.value.lower() in roles:
+                todo = "" if pacemaker.has(owner) else "Delete the resource default `target-role`."
+                yield Hit(pair.spot, f"{owner} has `target-role={pair.value}`", todo)
 
 
 @on_pacemaker("asymmetric-no-location", ERROR)
@@ -381,7 +449,7 @@ def every_resource_may_run_somewhere(pacemaker: Pacemaker, _: Evidence) -> Found
     follows = {each.resource for each in pacemaker.colocations if each.score == FOREVER}
     tops = dict.fromkeys(pacemaker.top(id_) for id_ in pacemaker.primitives)
     for id_ in tops:
-        inner = {id_, *pacemaker.members_of(id_)}
+        inner = {name for each in pacemaker.members_of(id_) for name in (each, *pacemaker.primitives[each].within)}
         if not inner & (allowed | follows):
             where = (pacemaker.primitives.get(id_) or pacemaker.holders[id_]).spot
             yield Hit(where, f"{id_} isn't allowed on any node")
@@ -406,10 +474,10 @@ def drbd_is_a_pair_with_one_primary(pacemaker: Pacemaker, _: Evidence) -> Found:
             continue
         primaries = 2 if shares_disks(pacemaker) else 1
         for names, most in ((("promoted-max", "master-max"), primaries), (("clone-node-max",), 1)):
-            if score(value(clone.meta, *names), 1) > most:
-                found = next(clone.meta[name] for name in names if name in clone.meta)
+            if score(value(clone.options, *names), 1) > most:
+                found = next(clone.options[name] for name in names if name in clone.options)
                 yield Hit(found.spot, f"`{names[0]}` of {clone.id} is {found.value}")
-        size = value(clone.meta, "clone-max")
+        size = value(clone.options, "clone-max")
         follows = any(each.resource == clone.id and each.score == FOREVER for each in pacemaker.colocations)
         if score(size, len(pacemaker.members)) < 2 and not follows:  # else its replica is on another site
             yield Hit(
@@ -430,7 +498,7 @@ def drbd_gets_notifications(pacemaker: Pacemaker, _: Evidence) -> Found:
     for primitive in service_resources(pacemaker):
         clone = pacemaker.clone_of(primitive.id)
         ignored = is_true(value(primitive.parameters, "ignore_missing_notifications"))
-        if primitive.agent in DRBD and clone and not ignored and not is_true(value(clone.meta, "notify")):
+        if primitive.agent in DRBD and clone and not ignored and not is_true(value(clone.options, "notify")):
             yield Hit(clone.spot, f"{clone.id} has no `notify=true`")
 
 
@@ -472,13 +540,13 @@ def agents_are_installed(evidence: Evidence) -> Found:
 
 def banned_from(pacemaker: Pacemaker, node: str) -> frozenset[str]:
     """The primitives that never run on a node: banned by a constraint, or colocated with a banned resource."""
-    never = {
-        id_
-        for each in pacemaker.locations
-        if each.node == node and not each.negated and each.score == -FOREVER
-        for id_ in each.resources
-    }
+    tops = {pacemaker.top(id_) for id_ in pacemaker.primitives}
+    never = {id_ for id_ in tops if not places(pacemaker, id_, [node])}
     with_others = [each for each in pacemaker.colocations if each.score == FOREVER]
+    with_primaries = (each for each in with_others if each.other_role.lower() in PROMOTED)
+    never |= {
+        each.resource for each in with_primaries if not pacemaker.allowed(locations(pacemaker, each.other), [node])
+    }
     while True:
         never |= {each.id for each in pacemaker.primitives.values() if never & {each.id, *each.within}}
         never |= {id_ for each in pacemaker.primitives.values() if each.id in never for id_ in each.within[-1:]}

@@ -49,5 +49,5 @@ def replicas_are_notified(pacemaker: Pacemaker, _: Evidence) -> Found:
         clone = pacemaker.clone_of(primitive.id)
         if clone is None or clone.kind == "bundle" or not clone.promotable:
             continue  # in a bundle, the option belongs to the primitive
-        if agent_of(primitive).notified and not is_true(pacemaker.meta(primitive.id, "notify")):
+        if agent_of(primitive).notified and not is_true(pacemaker.meta(clone.id, "notify")):
             yield Hit(clone.spot, f"{clone.id} has no `notify=true`")

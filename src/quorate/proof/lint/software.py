@@ -1,25 +1,12 @@
 """The hosts' software: systemd units, versions, users and clocks."""
 
 from quorate.proof.evidence import Evidence
-from quorate.proof.evidence.kinds import DRBD
+from quorate.proof.evidence.kinds import DRBD, UNITS, daemon_of, unit_of
 from quorate.proof.evidence.pacemaker import Primitive, value
 from quorate.proof.lint.hosts import spot
 from quorate.proof.lint.resources import service_resources
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_hosts
 
-UNITS = {
-    **dict.fromkeys(DRBD, ("drbd.service",)),
-    "ocf:heartbeat:mysql": ("mariadb.service", "mysql.service"),
-    "ocf:heartbeat:mariadb": ("mariadb.service", "mysql.service"),
-    "ocf:heartbeat:galera": ("mariadb.service", "mysql.service"),
-    "ocf:heartbeat:pgsql": ("postgresql.service",),
-    "ocf:heartbeat:rabbitmq-cluster": ("rabbitmq-server.service",),
-    "ocf:rabbitmq:rabbitmq-server-ha": ("rabbitmq-server.service",),
-    "ocf:heartbeat:apache": ("apache2.service", "httpd.service"),
-    "ocf:heartbeat:nfsserver": ("nfs-server.service",),
-    "ocf:heartbeat:redis": ("redis.service", "redis-server.service"),
-}
-"""By agent: the systemd units that start the same service."""
 PACKAGES = (
     "corosync",
     "pacemaker",
@@ -35,12 +22,11 @@ LARGEST_OFFSET = 1.0
 
 def units_of(primitive: Primitive) -> tuple[str, ...]:
     """The systemd units that start the service of a resource."""
-    if primitive.agent.startswith("systemd:"):
-        name = primitive.agent.removeprefix("systemd:")
-        return (name if "." in name else f"{name}.service",)
-    if unit := value(primitive.parameters, "unit"):
+    if unit := unit_of(primitive.agent) or value(primitive.parameters, "unit"):
         return (unit,)
-    return UNITS.get(primitive.agent, ())
+    if primitive.agent.startswith("ocf:quorate:") and primitive.agent not in DRBD:
+        return ()  # these don't use the distribution's units
+    return UNITS.get(daemon_of(primitive.agent), ())
 
 
 @on_hosts("unit-enabled", ERROR)

@@ -3,7 +3,7 @@
 import re
 
 from quorate.proof.evidence import Drbd, Evidence, Pacemaker
-from quorate.proof.evidence.pacemaker import seconds, value
+from quorate.proof.evidence.kinds import DRBD, FILESYSTEMS, daemon_of
 from quorate.proof.lint.fence_devices import (
     agent_delays,
     devices,
@@ -17,10 +17,8 @@ from quorate.proof.lint.sbd_settings import MSGWAIT, watchdog_wait, watchdogs
 
 HANDLER = 90.0
 """Default time-out of drbd-utils' crm-fence-peer scripts, in seconds."""
-_SLOW = re.compile(
-    r"ocf:(linbit|quorate):drbd|ocf:quorate:filesystem|"
-    r"ocf:heartbeat:(Filesystem|mysql|mariadb|galera|pgsql|rabbitmq\S*|VirtualDomain|db2)"
-)
+_SLOW = (*DRBD, *FILESYSTEMS, "ocf:heartbeat:VirtualDomain", "ocf:heartbeat:db2")
+_SLOW_DAEMONS = ("mysql", "postgresql", "rabbitmq")
 
 
 @on_pacemaker("default-timeout", WARNING)
@@ -32,12 +30,11 @@ def slow_resources_have_own_timeouts(pacemaker: Pacemaker, _: Evidence) -> Found
 
     Fix: Set `op start timeout=120s` and `op stop timeout=120s`, or the times that the service needs.
     """
-    if value(pacemaker.operation_defaults, "timeout"):
-        return
     for primitive in service_resources(pacemaker):
-        for name in ("start", "stop") if _SLOW.fullmatch(primitive.agent) else ():
+        is_slow = primitive.agent in _SLOW or daemon_of(primitive.agent) in _SLOW_DAEMONS
+        for name in ("start", "stop") if is_slow else ():
             operation = pacemaker.operation(primitive.id, name)
-            if operation is None or operation.timeout is None:
+            if operation.timeout is None and "timeout" not in operation.defaults:
                 yield Hit(primitive.spot, f"{primitive.id} ({primitive.agent}) has no time-out for its {name}")
                 break
 
@@ -110,9 +107,8 @@ def promotions_outlast_the_handler(drbd: Drbd, evidence: Evidence) -> Found:
             continue
         waits = float(match[1] or match[2]) if match else HANDLER
         promote = pacemaker.operation(id_, "promote")
-        limit = pacemaker.timeout(promote) if promote else seconds(value(pacemaker.operation_defaults, "timeout")) or 20
+        limit = pacemaker.timeout(promote)
         # With the defaults of the agent and the handler both are 90 s, which works.
         if limit < waits or (match and limit == waits):
-            where = promote.spot if promote else pacemaker.primitives[id_].spot
             what = f"{id_} has a time-out of {limit:g} s for its promotion"
-            yield Hit(where, f"{what}, but its fence-peer handler may take {waits:g} s")
+            yield Hit(promote.spot, f"{what}, but its fence-peer handler may take {waits:g} s")

@@ -2,6 +2,7 @@
 
 failures     the effect of each failure on the services: `Scheduler`
 effects      what a failure does to each service
+blocked      resources that keep running, but wait for quorum or fencing
 prediction   a failure, and the predicted reaction of the cluster
 program      finds crm_simulate on this machine
 changes      the effect of planned changes, and of a node's return

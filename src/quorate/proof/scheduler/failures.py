@@ -25,6 +25,7 @@ from quorate.proof.lint.fencer import Fencer
 from quorate.proof.lint.quorum import ignores_quorum
 from quorate.proof.lint.resources import PROMOTED, monitors
 from quorate.proof.scheduler import coordinator
+from quorate.proof.scheduler.blocked import Blocked
 from quorate.proof.scheduler.effects import Effects
 from quorate.proof.scheduler.healthy import (
     with_dead_links,
@@ -80,6 +81,7 @@ class Scheduler:
         self.evidence, self.pacemaker = evidence, evidence.pacemaker
         self.services = tuple(services)
         self._effects = Effects(self.pacemaker, self.services)
+        self._blocked = Blocked(self.pacemaker)
         self._simulation = Simulation(program or find(), self.pacemaker.source, quick=quick)
         self._is_quick = quick
         self.unpredicted: list[tuple[Failure, Unpredictable]] = []
@@ -207,7 +209,8 @@ class Scheduler:
         survivors = after.without(self._with_guests({*failure.nodes, *stuck}, after))
         ignored = [id_ for id_ in failing if quorate and not further and not self._effects.is_handled(id_, actions)]
         survivors = survivors.without([name for name, id_ in self._guests.items() if id_ in (*unnoticed, *ignored)])
-        effects = self._effects.of(failure, before, survivors, actions, (*unnoticed, *ignored))
+        serving = self._blocked.serving(before, survivors, stuck, quorate=quorate)
+        effects = self._effects.of(failure, before, serving, actions, (*unnoticed, *ignored))
         unsafe = any(
             self._fencer.is_unsafe(node, failure.nodes | failure.outside) for node in {*stuck} - failure.unfenceable
         )

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping
 from lxml import etree
 
 from quorate.proof.evidence import Evidence, Pacemaker
+from quorate.proof.evidence.kinds import PINGS
 from quorate.proof.evidence.pacemaker import Operation, Primitive, is_true, value
 from quorate.proof.lint.fence_devices import watchdog_fencing_active
 from quorate.proof.lint.resources import PROMOTED, monitors
@@ -140,7 +141,7 @@ def with_everything_started(cib: Element, pacemaker: Pacemaker, answer: Element)
         if wanted not in ("start", "promote") or node is None or id_ not in pacemaker.primitives:
             continue
         clone = pacemaker.clone_of(id_)
-        unique = clone is not None and is_true(value(clone.meta, "globally-unique"))
+        unique = clone is not None and is_true(value(clone.options, "globally-unique"))
         resources = node.find("lrm/lrm_resources")
         if resources is not None and action.get("blocked") != "true":
             name = instance if unique else id_
@@ -282,7 +283,7 @@ def healthy_attributes(pacemaker: Pacemaker) -> dict[str, str]:
         if primitive.agent == "ocf:heartbeat:ethmonitor":
             name = f"ethmonitor-{value(primitive.parameters, 'interface')}"
             found[value(primitive.parameters, "name") or name] = value(primitive.parameters, "multiplier") or "1"
-        if primitive.agent in ("ocf:pacemaker:ping", "ocf:pacemaker:pingd"):
+        if primitive.agent in PINGS:
             hosts = len((value(primitive.parameters, "host_list") or "one").split())
             multiplier = value(primitive.parameters, "multiplier") or "1"
             reached = hosts * int(multiplier) if multiplier.isdigit() else hosts

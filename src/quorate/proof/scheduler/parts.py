@@ -262,7 +262,7 @@ class Parts:
         clone = self._pacemaker.holders.get(top)
         if clone is None or clone.kind != "clone" or clone.promotable or top in evaluated or top in self._fencing:
             return False
-        if is_true(value(clone.meta, "globally-unique")) or score(value(clone.meta, "clone-node-max"), 1) != 1:
+        if is_true(value(clone.options, "globally-unique")) or score(value(clone.options, "clone-node-max"), 1) != 1:
             return False
         if len(part) > 1 and not is_true(self._pacemaker.meta(top, "interleave")):
             return False  # one instance that stops may stop those on other nodes

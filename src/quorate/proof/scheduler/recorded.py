@@ -163,9 +163,9 @@ def _merge_instances(state: Element, pacemaker: Pacemaker) -> None:
             old = str(history.get("id"))
             name = primitive_of(old)
             clone = pacemaker.clone_of(name) if name != old else None
-            if clone is None or is_true(value(clone.meta, "globally-unique")):
+            if clone is None or is_true(value(clone.options, "globally-unique")):
                 continue
-            if score(value(clone.meta, "clone-node-max"), 1) != 1:
+            if score(value(clone.options, "clone-node-max"), 1) != 1:
                 continue
             if any(each.get("id") == name for each in resources):
                 resources.remove(history)

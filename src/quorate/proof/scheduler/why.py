@@ -198,7 +198,7 @@ class _Explanation:
                 yield node, Reason("not-allowed", text)
 
     def _is_about(self, resources: tuple[str, ...]) -> bool:
-        return any(each in self.names or self.id in self.pacemaker.tags.get(each, ()) for each in resources)
+        return any(each in self.names for each in resources)
 
     def _location(self, id_: str, value: float, is_rule: bool, role: str) -> Reason:
         by = f"{'a rule of ' if is_rule else ''}the constraint {id_}"

@@ -57,6 +57,8 @@ COMPANIONS = {
     "start-failure-loops": {"endless-restarts", "failure-timeout-short"},
     "order-not-after-promotion": {"colocation-without-order"},
     "unknown-role": {"colocation-without-order", "order-without-colocation"},
+    "order-without-colocation": {"dependency-missing"},
+    "drbd-clone": {"dependency-missing", "order-without-colocation"},  # the server may run beside the other primary
     "mirrored-queues": {"agent-missing"},
 }
 """Further findings that a mistake leads to."""
