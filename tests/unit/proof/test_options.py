@@ -2,6 +2,8 @@
 
 import pytest
 
+from quorate.proof import services
+from quorate.proof.check import failure_of, what_if
 from quorate.proof.evidence import Documents, Text, read
 from quorate.proof.lint.fence_devices import time_limit
 from quorate.proof.lint.resources import banned_from, monitors
@@ -136,3 +138,11 @@ def test_a_ban_of_the_primary_leaves_the_replica() -> None:
 def test_the_fix_for_a_default_that_blocks_recoveries() -> None:
     found = checked(written(f"{WEB}op_defaults on-fail=block", nodes=2))
     assert [each.todo for each in found.findings if each.code == "single-point-of-failure"] == ["Delete `on-fail`."]
+
+
+@pytest.mark.needs("crm_simulate")
+@pytest.mark.parametrize("text", ["tag t: web\nlocation l t -inf: n2", "location l /^web/ -inf: n2"])
+def test_predictions_keep_the_constraints_of_tags_and_patterns(text: str) -> None:
+    evidence = written(f"{PAIR}{text}", nodes=2)
+    found = what_if(evidence, services.of_cluster(evidence.pacemaker), failure_of(evidence, ["n1"]))
+    assert str(found.effects["web"]) == "down"

@@ -30,10 +30,12 @@ class Bystanders:
         found = {str(each.get("id")): each for each in cib.iterfind("configuration/resources/*[@id]")}
         self._real = {top: etree.tostring(found[top], with_tail=False) for top in parts.tops}
         self._ids = {top: {str(each.get("id")) for each in found[top].iter("*")} for top in parts.tops}
+        # The frame has those with a pattern or a template.
+        framed = {each.get("id") for each in self._frame.iterfind("configuration/constraints/*")}
         self._constraints = [
-            # A pattern connects all resources, so they are in one part.
-            ({*self._real} if each.get("rsc-pattern") else names_in(each), etree.tostring(each, with_tail=False))
+            (names_in(each), etree.tostring(each, with_tail=False))
             for each in cib.iterfind("configuration/constraints/*")
+            if each.get("id") not in framed
         ]
         self._histories: dict[str, dict[str, bytes]] = {top: {} for top in parts.tops}
         for node, id_, history in histories(cib):

@@ -313,8 +313,10 @@ def histories(cib: Element) -> Iterator[tuple[str, str, Element]]:
 
 
 def names_in(constraint: Element) -> set[str]:
-    """All names in a constraint. Those of nodes and roles among them match no resource."""
-    return {str(text) for each in constraint.iter("*") for text in each.attrib.values()}
+    """All names in a constraint, and the members of its tags. Those of nodes and roles match no resource."""
+    names = {str(text) for each in constraint.iter("*") for text in each.attrib.values()}
+    tags = (tag for each in constraint.iterancestors("configuration") for tag in each.iterfind("tags/tag"))
+    return names | {str(each.get("id")) for tag in tags if tag.get("id") in names for each in tag}
 
 
 def only(cib: Element, tops: Collection[str]) -> Element:
