@@ -38,6 +38,7 @@ def test_the_cluster_file_works_again(backups: Path) -> None:
     assert done.exit_code == 0, done.exception
     new = backups.parent / "new"
     assert f"quorate apply --file {new / 'small.yaml'}" in done.output
+    assert "quorate restore --at latest " in done.output, "otherwise the changes since the backup would be lost"
     assert (new / "small.quorate/secrets/backup-key").read_bytes() == KEY
     again = extract(backups)
     assert isinstance(again.exception, InputError)

@@ -45,7 +45,7 @@ def extract(
     (file,) = (each for each in written if not each.is_dir())
     terminal.out(
         "For new hosts, run `quorate apply`, then `quorate restore`:\n"
-        f"  quorate apply --file {file}\n  quorate restore --file {file} --from {source}"
+        f"  quorate apply --file {file}\n  quorate restore --at latest --file {file} --from {source}"
     )
 
 
