@@ -3,6 +3,7 @@
 import pytest
 from lxml import etree
 
+from quorate.cli.checking.check_output import consequence
 from quorate.proof import services
 from quorate.proof.check import failure_of, what_if
 from quorate.proof.evidence import Documents, Text, read
@@ -177,6 +178,7 @@ def test_locks_need_quorum_and_fencing(text: str, lost: str, down: str) -> None:
     evidence = written(text)
     found = what_if(evidence, services.of_cluster(evidence.pacemaker), failure_of(evidence, lost.split()))
     assert {name for name, effect in found.effects.items() if str(effect) == "down"} == {*down.split()}
+    assert "All services stop" not in consequence(found, evidence)
 
 
 @pytest.mark.needs("crm_simulate")

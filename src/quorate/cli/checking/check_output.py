@@ -183,7 +183,9 @@ def consequence(prediction: Prediction, evidence: Evidence, change: str = "", no
         lines.append(f"  {name}: {effect}")
     if not prediction.quorate:
         left = [name for name in evidence.nodes if name not in prediction.failure.nodes]
-        what = "Services continue (no-quorum-policy=ignore)" if _goes_on(evidence) else "All services stop, by design"
+        is_all = {*prediction.effects.values()} <= {Effect.GONE}
+        what = "All services stop, by design" if is_all else "Pacemaker recovers no service, by design"
+        what = "Pacemaker ignores that (no-quorum-policy=ignore)" if _goes_on(evidence) else what
         lines.append(f"  Left without quorum: {', '.join(left)}. {what}." if left else "  No node is left.")
     lines += [f"  No device can fence {name}: {prediction.without_fencing}." for name in prediction.stuck]
     lines += [f"  No monitor detects the failure of {name}." for name in prediction.unnoticed]
