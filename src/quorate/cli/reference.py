@@ -1,6 +1,5 @@
 """docs/commands.md, from the help of all commands: `python -m quorate.cli.reference > docs/commands.md`."""
 
-import enum
 import inspect
 from collections.abc import Iterator
 from typing import Any
@@ -58,7 +57,7 @@ def _option(each: Any) -> str:
 
 def _meaning(each: Any) -> str:
     kind = each.type_descriptor.annotation
-    choices = ", ".join(f"`{word.value}`" for word in kind) if isinstance(kind, enum.EnumType) else ""
+    choices = ", ".join(f"`{word}`" for word in getattr(kind, "__members__", {}).values())
     default = each.show_default if isinstance(each.show_default, str) else each.show_default and each.default
     sentences = (each.help, choices and f"One of {choices}.", default and f"Default: {default}.")
     return " ".join(filter(None, sentences)).replace("|", "\\|")

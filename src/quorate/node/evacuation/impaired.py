@@ -131,7 +131,7 @@ class Impaired:
         return f"It isn't fenced, because some servers still work: {staying}. {force}"
 
     def _lasting(self, name: str) -> list[Condition]:
-        after = self._settings["after"]
+        after: int = self._settings["after"]
         waits = {"monitor": max(after, HUNG), "store": max(after - SKEW, SKEW)}  # it is local only after `SKEW`
         own = (each for each in self._conditions.get(name, ()) if each.is_local)
         return [each for each in own if each.seconds >= waits.get(each.kind, after)]
