@@ -21,6 +21,8 @@ from quorate.services.network.after_restore import synchronise_ovn
 
 JOIN_LIMIT = 300.0
 CLUSTER_ID = re.compile(r"^Cluster ID: \w+ \((\S+)\)$", re.MULTILINE)
+SERVER_ID, OUTGOING = re.compile(r"^Server ID: (\w+)", re.MULTILINE), re.compile(r"->(\w{4})\b")
+NOT_LEARNED = "0000"
 
 
 @dataclass(frozen=True)
@@ -116,9 +118,17 @@ async def _until_joined(hosts: Hosts, database: ovn.Database, names: tuple[str, 
 
 
 def of_old_cluster(statuses: Mapping[str, str], first: str) -> list[str]:
-    """The empty servers that have learned the ID of the old cluster. They refuse the new one until they restart.
+    """The empty servers that have learned the ID of the old cluster, or the old ID of the first server. They refuse
+    the new ones until they restart.
 
     No other server may restart: in the middle of its joining, that would leave the first one without a majority.
     """
     ids = {name: found[1] for name, status in statuses.items() if (found := CLUSTER_ID.search(status))}
-    return [name for name, id_ in ids.items() if JOINING in statuses[name] and id_ != ids.get(first, id_)]
+    new = SERVER_ID.search(statuses[first])
+
+    def is_stale(name: str) -> bool:
+        peers = {*OUTGOING.findall(statuses[name])}
+        has_old_server = bool(new and peers and peers.isdisjoint({new[1], NOT_LEARNED}))
+        return has_old_server or (name in ids and ids[name] != ids.get(first, ids[name]))
+
+    return [name for name, status in statuses.items() if name != first and JOINING in status and is_stale(name)]

@@ -164,6 +164,8 @@ def test_the_last_copy_begins_a_cluster_that_clients_accept(
     for name in lost:
         servers[name].start()
     await_that(lambda: all(server.status() for server in servers.values()))
+    # An operator takes longer than this: empty servers have learned each other's IDs.
+    await_that(lambda: kept or not any("->0000" in servers[name].status() for name in lost))
     assert copies().choices() == [name for name in ADDRESSES if name not in lost or not kept]
 
     (servers["ctl1"].data / "ovnnb_db.db.recovers").touch()
