@@ -24,7 +24,7 @@ DRBD = """\
 version: 8.4.11 (api:1/proto:86-101)
 srcversion: 78A0A1B2C3D4E5F60718293
 
- 0: cs:{connection} ro:Primary/Secondary ds:{own}/UpToDate C {flags}
+ 0: cs:{connection} ro:Primary/Secondary ds:{own}/UpToDate {protocol} {flags}
     ns:90740 nr:8 dw:{written} dr:113265 al:31 bm:0 lo:{disk} pe:{peer} ua:0 ap:{above} ep:1 wo:f oos:0
 
  2: cs:Connected ro:Secondary/Primary ds:UpToDate/UpToDate C r-----
@@ -32,6 +32,7 @@ srcversion: 78A0A1B2C3D4E5F60718293
 """
 IDLE = {
     "connection": "Connected",
+    "protocol": "C",
     "flags": "r-----",
     "own": "UpToDate",
     "written": 100,
@@ -56,8 +57,9 @@ def drbd(tmp_path: Path) -> Callable[[dict[str, object]], None]:
 def run(tmp_path: Path) -> Agent:
     """The agent as on a node, except for the path of /proc/drbd."""
     python = installed(tmp_path, "backing_disk", HA_RSCTMP=str(tmp_path / "run"), OCF_RESKEY_patience="1")
-    module = source("agents/backing_disk").replace('"/proc/drbd"', repr(str(tmp_path / "drbd")))
-    (tmp_path / "backing_disk.py").write_text(module)
+    reader = source("shared/proc_drbd").replace('"/proc/drbd"', repr(str(tmp_path / "drbd")))
+    (tmp_path / "quorate/node/shared/proc_drbd.py").write_text(reader)
+    (tmp_path / "backing_disk.py").write_text(source("agents/backing_disk"))
     script(
         python.path,
         source("agents/backing_disk.sh").replace("-IS", "-ESs").replace("/proc/drbd", str(tmp_path / "drbd")),
@@ -114,6 +116,14 @@ def test_requests_that_wait_for_something_else_do_not_count(
     drbd({**STUCK, **change})
     for _ in range(2):
         assert run("monitor", OCF_RESKEY_patience="0").returncode == SUCCESS
+
+
+def test_a_disk_that_hangs_is_found_without_a_connection(run: Agent, drbd: Callable[..., None]) -> None:
+    """DRBD then prints a blank in place of the protocol's letter."""
+    drbd({**STUCK, "connection": "StandAlone", "protocol": " "})
+    run("start")
+    run("monitor")
+    assert run("monitor", OCF_RESKEY_patience="0").returncode == ERR_GENERIC
 
 
 def test_a_disk_that_completes_something_is_only_slow(run: Agent, drbd: Callable[..., None]) -> None:

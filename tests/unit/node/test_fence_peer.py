@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+from tests.node_package import write_modules
 from tests.programs import need
 
 from quorate.node import source
@@ -19,16 +20,15 @@ from quorate.node.agents.fence_peer import (
     PEER_OUTDATED,
     Unreadable,
     View,
-    Volume,
     alone_since,
     constraint,
     decide_fence,
     decide_resync,
     decide_unfence,
     read_cib,
-    read_volumes,
     xpath,
 )
+from quorate.node.shared.proc_drbd import Device
 
 from .agents import script
 
@@ -122,7 +122,12 @@ def operation(name: str, number: int, result: int, *, status: int = 0, interval:
 
 # The decision
 
-ALONE = [Volume("WFConnection", "Secondary", "UpToDate", "DUnknown")]
+
+def volume(connection, role, disk, peer_disk, peer_role="Unknown"):
+    return Device(f"0: cs:{connection} ro:{role}/{peer_role} ds:{disk}/{peer_disk} C r-----")
+
+
+ALONE = [volume("WFConnection", "Secondary", "UpToDate", "DUnknown")]
 
 
 def test_a_node_continues_alone_only_if_that_is_safe() -> None:
@@ -141,7 +146,7 @@ def test_a_node_continues_alone_only_if_that_is_safe() -> None:
         nodes = {ME: mine, PEER: peers, THIRD: "member"}
         number = None if holder is None else "1"
         view = View(quorate, nodes, {PEER} if promoted else set(), "database-volume", holder, number)
-        decision = decide_fence(ME, PEER, [Volume(connection, role, disk, "DUnknown")], view)
+        decision = decide_fence(ME, PEER, [volume(connection, role, disk, "DUnknown")], view)
         if decision.what == "hold":
             count += 1
             assert quorate
@@ -230,7 +235,7 @@ def test_a_constraint_of_an_unknown_form_stops_all_nodes() -> None:
     unknown = '<rsc_location id="quorate-fence-database" rsc="database-volume" node="ctl2" score="-INFINITY"/>'
     view = read_cib(document(states, constraints=unknown), "database")
     assert decide_fence(ME, PEER, ALONE, view).what == "refuse"
-    assert decide_unfence(ME, [Volume("Connected", "Primary", "UpToDate", "UpToDate")], view).what == "leave"
+    assert decide_unfence(ME, [volume("Connected", "Primary", "UpToDate", "UpToDate")], view).what == "leave"
 
 
 @pytest.mark.parametrize("text", ["", "<cib", "<cib/>", document({ME: MEMBER[1]}, resource="other")])
@@ -248,7 +253,7 @@ def test_only_its_holder_removes_the_constraint_and_only_in_sync() -> None:
         (None, ME, PEER, ""),
     ):
         view = View(True, {}, set(), "database-volume", holder, "1")
-        decision = decide_unfence(ME, [Volume(connection, "Primary", disk, peer_disk)], view)
+        decision = decide_unfence(ME, [volume(connection, "Primary", disk, peer_disk)], view)
         if decision.what == "remove":
             removed.add((connection, disk, peer_disk, holder))
     assert removed == {("Connected", "UpToDate", "UpToDate", ME)}
@@ -265,7 +270,7 @@ def test_a_resync_starts_only_once_its_source_holds_the_constraint() -> None:
         (None, ME, PEER, ""),
     ):
         view = View(quorate, {ME: mine, PEER: "member"}, set(), "database-volume", holder, holder and "1")
-        decision = decide_resync(ME, [Volume(connection, role, "UpToDate", "Consistent", peer_role)], view)
+        decision = decide_resync(ME, [volume(connection, role, "UpToDate", "Consistent", peer_role)], view)
         if connection in ("NetworkFailure", "Disconnecting"):
             expected = "leave"  # DRBD must continue, to notice that the connection is broken
         elif quorate and mine == "member" and (holder in (None, ME) or peer_role == "Primary"):
@@ -274,20 +279,6 @@ def test_a_resync_starts_only_once_its_source_holds_the_constraint() -> None:
             expected = "wait"
         assert decision.what == expected, decision.why
         assert decision.status == 0 or expected != "leave"
-
-
-def test_proc_drbd() -> None:
-    text = PROC.format(connection="Connected", role="Primary", disk="UpToDate", peer_disk="Inconsistent")
-    (volume,) = read_volumes(text, ["0"])
-    assert vars(volume) == {
-        "connection": "Connected",
-        "role": "Primary",
-        "disk": "UpToDate",
-        "peer_disk": "Inconsistent",
-        "peer_role": "Unknown",
-    }
-    assert read_volumes(text, ["1"]) == []
-    assert read_volumes(" 0: cs:Unconfigured\n", ["0"])[0].disk == ""
 
 
 # The program, with Pacemaker's own cibadmin on a file instead of a cluster
@@ -301,11 +292,9 @@ def handler(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Handler
     need("cibadmin")
     me = os.uname().nodename
     program = tmp_path / "fence-peer"
-    text = (
-        source("agents/fence_peer")
-        .replace('"/proc/drbd"', f'"{tmp_path}/proc"')
-        .replace("ISOLATED = 20", "ISOLATED = 1")
-    )
+    reader = source("shared/proc_drbd").replace('"/proc/drbd"', f'"{tmp_path}/proc"')
+    write_modules(tmp_path, "agents/fence_peer", {"shared/proc_drbd": reader})
+    text = source("agents/fence_peer").replace("ISOLATED = 20", "ISOLATED = 1")
     text = text.replace('"/run/', f'"{tmp_path}/').replace("/var/lib/pacemaker/cib/cib.xml", f"{tmp_path}/saved.xml")
     program.write_text(text.replace('"/proc/sysrq-trigger"', f'"{tmp_path}/sysrq"'))
     cib = tmp_path / "cib.xml"

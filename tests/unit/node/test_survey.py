@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.node import shipping
 from quorate.node.inspection import survey
 
 PROGRAM = Path(survey.__file__)
@@ -130,18 +131,19 @@ def test_it_changes_nothing() -> None:
     assert not re.search(r'open\([^)]*"[wax+]', PROGRAM.read_text())
 
 
-def test_python_3_6_can_run_it() -> None:
+@pytest.mark.parametrize("module", sorted(shipping.needed("inspection/survey")))
+def test_python_3_6_can_run_it(module: str) -> None:
     """There `list[str]` is an error when it is evaluated, as in the annotations of functions, unless it is a string."""
-    for node in ast.walk(ast.parse(PROGRAM.read_text(), feature_version=(3, 7))):
+    for node in ast.walk(ast.parse(shipping.source(module), feature_version=(3, 7))):
         if isinstance(node, ast.FunctionDef):
             for annotation in (node.returns, *(argument.annotation for argument in node.args.args)):
-                assert isinstance(annotation, ast.Name | ast.Constant), f"{node.name}: {ast.unparse(node.args)}"
+                assert isinstance(annotation, ast.Name | ast.Constant | None), f"{node.name}: {ast.unparse(node.args)}"
 
 
 def test_it_answers_on_this_host() -> None:
     """Started as on a node: from its text, without the rest of this project."""
     done = subprocess.run(
-        [sys.executable, "-I", "-S", "-c", PROGRAM.read_text()],
+        [sys.executable, "-I", "-S", "-c", shipping.program("inspection/survey")],
         input=json.dumps({"units": ["nothing-of-this-name.service"]}),
         capture_output=True,
         text=True,

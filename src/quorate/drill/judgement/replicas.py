@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from quorate.design.model import Design
 from quorate.errors import QuorateError
 from quorate.hosts import Host
-from quorate.hosts.waiting import until
 from quorate.services.parts import Clone, Volume
+from quorate.steps.storage.replication import reaches, replica
 
 VERIFY_SECONDS = 1800
 
@@ -33,30 +33,16 @@ async def verify(host: Host, volume: Volume) -> Verify:
     since = (await host.run("date", "+%s")).stdout.strip()
     await host.run("drbdadm", "verify", volume.name)
 
-    async def ended() -> bool:
-        return not (await _connection(host, volume))["cs"].startswith("Verify")
-
-    if not await until(ended, VERIFY_SECONDS):
+    if not await reaches(host, volume, lambda side: not (side and "Verify" in side.connection), VERIFY_SECONDS):
         raise QuorateError(f"`drbdadm verify {volume.name}` took longer than {VERIFY_SECONDS} s", where=host.name)
     log = (await host.run("journalctl", "--dmesg", f"--since=@{since}", "--output=cat", "--quiet")).stdout
-    if not re.search(rf"drbd{volume.minor}: Online verify +done", log):
+    side = await replica(host, volume)
+    if side is None or side.out_of_sync is None or not re.search(rf"drbd{volume.minor}: Online verify +done", log):
         raise QuorateError(f"`drbdadm verify {volume.name}` was interrupted", where=host.name)
-    return Verify(volume.name, int((await _connection(host, volume))["oos"]), time.monotonic() - started)
+    return Verify(volume.name, side.out_of_sync // 1024, time.monotonic() - started)
 
 
 def movable(design: Design, service: str) -> bool:
     """Whether a service can be switched over: it is active on one node, and not on all of them as a clone."""
     cloned = {resource.primitive.id for resource in design.resources if isinstance(resource, Clone)}
     return service in design.services and design.services[service].active_resource not in cloned
-
-
-async def _connection(host: Host, volume: Volume) -> dict[str, str]:
-    """The state of a volume in /proc/drbd, in the format of DRBD 8.4."""
-    text = (await host.run("cat", "/proc/drbd")).stdout
-    return parse_proc_drbd(text, volume.minor)
-
-
-def parse_proc_drbd(text: str, minor: int) -> dict[str, str]:
-    """The `key:value` words of one volume: cs, ro, ds, oos and others."""
-    of_minor = re.search(rf"^ *{minor}: (.*(?:\n {{4}}.*)*)", text, re.MULTILINE)
-    return dict(re.findall(r"\b([a-z]+):(\S+)", of_minor[1])) if of_minor else {}

@@ -1,10 +1,10 @@
 """A node gets a copy of all data: Galera's SST, or a full resync of DRBD. Until the end, its data is unusable."""
 
-from quorate.drill.judgement.replicas import parse_proc_drbd
 from quorate.drill.work.work import Work
 from quorate.node.galera import start as galera_start
 from quorate.operations import standby
 from quorate.services.database import galera
+from quorate.steps.storage.replication import replica
 
 
 class StateTransfer(Work):
@@ -34,6 +34,7 @@ class StateTransfer(Work):
         await host.run("drbdadm", "invalidate", volume.name)
 
         async def is_receiving() -> bool:
-            return parse_proc_drbd((await host.run("cat", "/proc/drbd")).stdout, volume.minor)["cs"] == "SyncTarget"
+            side = await replica(host, volume)
+            return side is not None and side.connection == "SyncTarget"
 
         await self.await_start(is_receiving)

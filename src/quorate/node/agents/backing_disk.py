@@ -20,13 +20,12 @@ import os
 import time
 
 from quorate.node.agents import ocf
+from quorate.node.shared import proc_drbd
 
 MINOR = ocf.Parameter("minor", "0", "Minor number of the DRBD device", "integer")
 STALL_TIMEOUT = ocf.Parameter(
     "patience", "8", "The monitor fails if requests wait and the disk completes none in this many seconds", "integer"
 )
-
-DRBD = "/proc/drbd"
 
 
 def start() -> int:
@@ -50,7 +49,7 @@ def monitor() -> int:
             saved = file.read()
     except FileNotFoundError:
         return ocf.NOT_RUNNING
-    with open(DRBD) as file:
+    with open(proc_drbd.PATH) as file:
         completed = completed_while_waiting(file.read(), MINOR.value)
     if completed is None:
         if saved:
@@ -72,8 +71,9 @@ def validate() -> int:
     STALL_TIMEOUT.seconds  # noqa: B018
     if not MINOR.value.isdigit():
         raise ocf.ActionFailed(f"minor: {MINOR.value!r} is not a number", ocf.ERR_CONFIGURED)
-    if not os.path.exists(DRBD):
-        raise ocf.ActionFailed(f"{DRBD} doesn't exist: the kernel module drbd (8.4) isn't loaded", ocf.ERR_INSTALLED)
+    if not os.path.exists(proc_drbd.PATH):
+        reason = f"{proc_drbd.PATH} doesn't exist: the kernel module drbd (8.4) isn't loaded"
+        raise ocf.ActionFailed(reason, ocf.ERR_INSTALLED)
     return ocf.SUCCESS
 
 
@@ -81,18 +81,15 @@ def completed_while_waiting(text: str, minor: str) -> "str | None":
     """The disk's counters `dw` and `dr`, if requests wait for the local disk and for nothing else; otherwise None.
 
     A resync or a verification always has requests on the disk, which don't count here. Requests that are suspended
-    until the peer is fenced (`s` in place of `r` in the flags) don't wait for a disk.
+    until the peer is fenced don't wait for a disk.
     """
-    lines = iter(text.splitlines())
-    for line in lines:
-        words = line.split()  # 0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----
-        if len(words) > 5 and words[0] == f"{minor}:":
-            count = dict(word.partition(":")[::2] for word in next(lines, "").split())
-            is_busy = any(work in words[1] for work in ("Sync", "Verify")) or not words[5].startswith("r")
-            is_attached = words[3].startswith("ds:UpToDate/")  # DRBD doesn't use a detached disk
-            waits = count.get("ap", "0") != "0" and count.get("lo", "0") != "0" and count.get("pe") == "0"
-            return f"{count.get('dw')} {count.get('dr')}" if waits and is_attached and not is_busy else None
-    return None
+    device = proc_drbd.devices(text).get(minor)
+    if device is None or device.disk != "UpToDate":  # DRBD doesn't use a detached disk
+        return None
+    count = device.words
+    is_busy = "Sync" in device.connection or "Verify" in device.connection or device.is_suspended
+    waits = count.get("ap", "0") != "0" and count.get("lo", "0") != "0" and count.get("pe") == "0"
+    return f"{count.get('dw')} {count.get('dr')}" if waits and not is_busy else None
 
 
 def save(state: str) -> None:

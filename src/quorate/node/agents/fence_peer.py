@@ -78,6 +78,8 @@ import syslog
 import time
 import xml.etree.ElementTree as ET
 
+from quorate.node.shared import proc_drbd
+
 PEER_OUTDATED = 4
 """DRBD marks the peer's data as outdated, so it can't be promoted."""
 OUTDATE_MYSELF = 6
@@ -91,7 +93,6 @@ DISCONNECTED = (
     *("StandAlone", "Disconnecting", "Unconnected", "Timeout", "BrokenPipe", "NetworkFailure"),
     *("ProtocolError", "TearDown", "WFConnection"),
 )
-PROC_DRBD = "/proc/drbd"
 IN_SYNC = "/run/quorate-in-sync"
 """Start of the names of files, one for each volume, with the number of the latest constraint that should be removed."""
 CALL_TIMEOUT = 5
@@ -116,14 +117,6 @@ class Unreadable(Exception):
 
 class Unmanaged(Exception):
     """Pacemaker doesn't manage the volume: `quorate apply` is still filling it with its first data."""
-
-
-class Volume:
-    """The state of a volume in /proc/drbd."""
-
-    def __init__(self, connection: str, role: str, disk: str, peer_disk: str, peer_role: str = "Unknown") -> None:
-        self.connection, self.role, self.disk, self.peer_disk = connection, role, disk, peer_disk
-        self.peer_role = peer_role
 
 
 class View:
@@ -160,7 +153,7 @@ class Decision:
         self.what, self.why, self.status = what, why, status
 
 
-def decide_fence(me: str, peer: str, volumes: list[Volume], view: View) -> Decision:
+def decide_fence(me: str, peer: str, volumes: list[proc_drbd.Device], view: View) -> Decision:
     """Whether this node may continue without its peer. `hold`: yes, once it holds the constraint."""
     primary = any(volume.role == "Primary" for volume in volumes)
     peer_state = view.nodes.get(peer, "unclear")
@@ -187,7 +180,7 @@ def decide_fence(me: str, peer: str, volumes: list[Volume], view: View) -> Decis
     return Decision("hold", f"{peer} is a member and not primary", PEER_OUTDATED)
 
 
-def decide_resync(me: str, volumes: list[Volume], view: View) -> Decision:
+def decide_resync(me: str, volumes: list[proc_drbd.Device], view: View) -> Decision:
     """Whether the peer can be updated from this node. `hold`: yes, once it holds the constraint."""
     if all(volume.connection in DISCONNECTED for volume in volumes):
         return Decision("leave", "the peer is disconnected again, so there is no resync", 0)
@@ -199,7 +192,7 @@ def decide_resync(me: str, volumes: list[Volume], view: View) -> Decision:
     return Decision("hold", "the peer is about to be updated from this node", 0)
 
 
-def decide_unfence(me: str, volumes: list[Volume], view: View) -> Decision:
+def decide_unfence(me: str, volumes: list[proc_drbd.Device], view: View) -> Decision:
     """Whether the constraint can be removed. `volumes` must have been read after `view`."""
     if view.holder is None:
         return Decision("leave", "there is no constraint", 0)
@@ -318,22 +311,6 @@ def _promoted(state: ET.Element, primitive: str) -> bool:
                 latest = number
                 outcome = name == "promote" or (name == "demote" and result != "0") or result in ("8", "9")
     return outcome
-
-
-def read_volumes(text: str, minors: list[str]) -> list[Volume]:
-    """The volumes with these minor numbers, from the text of /proc/drbd.
-
-    A line is ` 0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----`.
-    """
-    volumes = []
-    for line in text.splitlines():
-        minor, _, rest = line.strip().partition(": ")
-        if minor in minors and rest.startswith("cs:"):
-            words = dict(word.split(":", 1) for word in rest.split() if ":" in word)
-            disks = words.get("ds", "/").split("/")
-            roles = words.get("ro", "/").split("/")
-            volumes.append(Volume(words["cs"], roles[0], disks[0], disks[1], roles[1]))
-    return volumes
 
 
 def cibadmin(*arguments: str) -> str:
@@ -542,13 +519,13 @@ def unfence(resource: str, me: str, minors: list[str], patience: float) -> int:
         time.sleep(RESYNC_POLL)
 
 
-def volumes_now(minors: list[str]) -> list[Volume]:
+def volumes_now(minors: list[str]) -> list[proc_drbd.Device]:
     """The present state of the volumes. drbdsetup would block: DRBD holds a lock while the handler runs."""
     try:
-        with open(PROC_DRBD, encoding="ascii") as proc:
-            return read_volumes(proc.read(), minors)
+        with open(proc_drbd.PATH, encoding="ascii") as proc:
+            return [device for minor, device in proc_drbd.devices(proc.read()).items() if minor in minors]
     except OSError as error:
-        raise Unreadable(f"{PROC_DRBD}: {error.strerror}") from None
+        raise Unreadable(f"{proc_drbd.PATH}: {error.strerror}") from None
 
 
 def read_if_exists(path: str) -> str:

@@ -9,6 +9,7 @@ import re
 import stat
 
 from quorate.node.inspection.files import entries, read
+from quorate.node.shared import proc_drbd
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -133,33 +134,14 @@ def words(text: str) -> list[str]:
 
 
 def drbd(text: str) -> dict[str, Any]:
-    """The content of /proc/drbd (DRBD 8.4). By minor: connection, roles, disks, and the progress of a resync."""
-    devices: dict[str, Any] = {}
-    current: dict[str, Any] | None = None
-    for line in text.splitlines():
-        begins = re.match(r"\s*(\d+): cs:(\S+)(?: ro:(\S+)/(\S+) ds:(\S+)/(\S+))?", line)
-        if begins:
-            minor, connection, role, peer_role, disk, peer_disk = begins.groups(default="")
-            current = {
-                "connection": connection,
-                "role": role,
-                "peer_role": peer_role,
-                "disk": disk,
-                "peer_disk": peer_disk,
-                "percent": None,
-                "out_of_sync": None,
-            }
-            if connection != "Unconfigured":
-                devices[minor] = current
-        elif current is not None:
-            synced = re.search(r"(?:sync'ed|verified):\s*([\d.]+)%", line)
-            if synced:
-                current["percent"] = float(synced[1])
-            out_of_sync = re.search(r"\boos:(\d+)", line)
-            if out_of_sync:
-                current["out_of_sync"] = int(out_of_sync[1]) * 1024
-    version = re.match(r"version: (\S+)", text)
-    return {"version": version[1] if version else "", "devices": devices}
+    """From /proc/drbd: the version, and the fields of `hosts.facts.DrbdState` for each active minor number."""
+    fields = ("connection", "role", "peer_role", "disk", "peer_disk", "percent", "out_of_sync")
+    devices = {
+        minor: {name: getattr(device, name) for name in fields}
+        for minor, device in proc_drbd.devices(text).items()
+        if device.connection != proc_drbd.UNCONFIGURED
+    }
+    return {"version": proc_drbd.version(text), "devices": devices}
 
 
 def drbd_hosts(folder: str) -> dict[str, list[str]]:

@@ -19,6 +19,8 @@ import subprocess
 import sys
 import time
 
+from quorate.node.shared import proc_drbd
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
@@ -253,8 +255,7 @@ def agents() -> "list[str]":
 
 def module() -> str:
     """The version of the loaded DRBD module."""
-    found = re.search(r"^version:\s*(\S+)", read("/proc/drbd"), re.MULTILINE)
-    return found.group(1) if found else read("/sys/module/drbd/version").strip()
+    return proc_drbd.version(read(proc_drbd.PATH)) or read("/sys/module/drbd/version").strip()
 
 
 def disks(dump: str, status9: str) -> "dict[str, dict[str, str]]":
@@ -281,12 +282,11 @@ def disks(dump: str, status9: str) -> "dict[str, dict[str, str]]":
             name = resource.group(1).strip('"')
         elif minor and name:
             minors.setdefault(minor.group(1), name)
-    found = {}
-    pattern = r"^\s*(\d+): cs:(\S+)(?: ro:(\w+)/\w+ ds:(\w+)/\w+)?"
-    for number, connection, role, disk in re.findall(pattern, read("/proc/drbd"), re.MULTILINE):
-        if number in minors and role:
-            found[minors[number]] = {"role": role, "disk": disk, "connection": connection}
-    return found
+    return {
+        minors[number]: {"role": device.role, "disk": device.disk, "connection": device.connection}
+        for number, device in proc_drbd.devices(read(proc_drbd.PATH)).items()
+        if number in minors and device.role
+    }
 
 
 if __name__ == "__main__":
