@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate.hosts import CommandFailed, Result
-from quorate.steps.data.databases import CLIENT
+from quorate.node.shared.mariadb import CLIENT
 from tests.ports import free_port
 from tests.programs import need
 
@@ -75,7 +75,7 @@ class Server:
         return Result(done.returncode, done.stdout, done.stderr, 0.0)
 
     def ask(self, statement: str) -> list[str]:
-        return asyncio.run(self.run(*CLIENT, "--batch", "--skip-column-names", f"--execute={statement}")).stdout.split()
+        return asyncio.run(self.run(*CLIENT, f"--execute={statement}")).stdout.split()
 
 
 def _installed(*options: str) -> Path:

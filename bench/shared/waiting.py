@@ -3,7 +3,6 @@
 Progress extends the time limit, as a resynchronisation may take minutes.
 """
 
-import time
 from collections.abc import Awaitable, Callable, Sequence
 
 from bench.shared.place import Place
@@ -11,9 +10,9 @@ from bench.shared.place import Place
 from quorate import live
 from quorate.drill.spec import REPAIR_LIMIT
 from quorate.errors import HostError
-from quorate.hosts.waiting import Patience, pause
+from quorate.hosts.waiting import Patience
 from quorate.live import settling
-from quorate.progress import Say
+from quorate.progress import Say, without_repeats
 
 EVERY = 2.0
 """Seconds between two questions, as in `quorate.live.settling`."""
@@ -42,22 +41,20 @@ async def settled(
     Returns:
         What is still missing after `limit` seconds without progress. With `give_up`, sooner if some of it is `Stuck`.
     """
-    patience, shown, calm, stuck = Patience(limit), "", 0, 0
-    while True:
-        asked = time.monotonic()
+    say, calm, stuck = without_repeats(say), 0, 0
+    async for patience in Patience(limit, every):
         try:
             found = await missing()
         except HostError as error:
             found = [str(error)]
         calm = 0 if found else calm + 1
         stuck = stuck + 1 if any(isinstance(each, Stuck) for each in found) else 0
-        if calm == calm_answers or (give_up and stuck == STUCK) or (found and patience.is_over):
-            return found
+        if calm == calm_answers or (give_up and stuck == STUCK):
+            break
         patience.saw(tuple(found))
-        if found and (line := "; ".join(found)) != shown:
-            say(line)
-            shown = line
-        await pause(asked, every)
+        if found:
+            say("; ".join(found))
+    return found
 
 
 async def require(missing: Missing, limit: float, say: Say) -> None:

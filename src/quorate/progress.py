@@ -11,6 +11,18 @@ from typing import Protocol
 Say = Callable[[str], None]
 
 
+def without_repeats(say: Say) -> Say:
+    """Drops a line that equals the one before. For loops that report what they wait for."""
+    shown = ""
+
+    def say_if_new(line: str) -> None:
+        nonlocal shown
+        if line != shown:
+            say(shown := line)
+
+    return say_if_new
+
+
 class Progress(Protocol):
     """Receives the phases of an operation."""
 

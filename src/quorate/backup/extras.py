@@ -8,11 +8,11 @@ from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.live import active_on
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Progress
 from quorate.services.database import mariadb
 from quorate.services.image import MOUNT, NAME, TYPES
 from quorate.site import Site
-from quorate.steps.data.databases import CLIENT
 
 IMAGE_TABLE = ("glance", "images")
 """The table with the list of images."""

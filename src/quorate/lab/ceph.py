@@ -5,7 +5,6 @@ one copy of the data, in a sparse file.
 """
 
 import shlex
-import time
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
@@ -15,6 +14,7 @@ from quorate.lab import seed
 from quorate.lab.container import Container, Nic
 from quorate.lab.network import Namespace, bridges
 from quorate.lab.spec import CephSpec, LabSpec
+from quorate.node.shared.waiting import polls
 
 PACKAGES = ("ceph-mon", "ceph-mgr", "ceph-osd")
 FOLDER = "ceph_cluster"
@@ -103,14 +103,15 @@ class Ceph:
 
     def wait(self) -> None:
         """Waits until its pools and users exist."""
-        deadline = time.monotonic() + START_SECONDS
-        while not self._ready.exists():
+        for _ in polls(START_SECONDS, 0.2):
+            if self._ready.exists():
+                return
             console = (self._folder / "console").read_text(errors="replace")
-            if not self._container.is_running() or "ceph: failed" in console or time.monotonic() > deadline:
-                self._container.kill(self._nics)
-                tail = "\n".join(console.splitlines()[-15:])
-                raise LabError(f"Ceph doesn't start; the last lines of its console:\n{tail}", where=str(self._folder))
-            time.sleep(0.2)
+            if not self._container.is_running() or "ceph: failed" in console:
+                break
+        self._container.kill(self._nics)
+        tail = "\n".join(console.splitlines()[-15:])
+        raise LabError(f"Ceph doesn't start; the last lines of its console:\n{tail}", where=str(self._folder))
 
     def _files(self, nics: list[Nic]) -> dict[str, tuple[str, int]]:
         fsid = uuid.uuid5(uuid.NAMESPACE_DNS, f"ceph.{self._lab.name}")

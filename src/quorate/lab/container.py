@@ -17,7 +17,6 @@ import json
 import os
 import resource
 import shutil
-import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -26,6 +25,7 @@ from quorate.errors import LabError
 from quorate.lab.command import require, run
 from quorate.lab.network import Namespace, inner_end
 from quorate.lab.process import END_SECONDS, Process
+from quorate.node.shared.waiting import until
 
 RESTART = "is being rebooted."
 """The last message of systemd-nspawn for a container that asks for a restart."""
@@ -176,11 +176,8 @@ def remove_all(lab: Namespace, folder: Path) -> None:
 
 def _remove(cgroup: Path) -> None:
     """Waits until the killed processes of a cgroup have ended, and removes it."""
-    deadline = time.monotonic() + END_SECONDS
-    while "populated 1" in (cgroup / "cgroup.events").read_text():
-        if time.monotonic() > deadline:
-            raise LabError(f"processes still run {END_SECONDS} s after SIGKILL", where=str(cgroup))
-        time.sleep(0.005)
+    if not until(lambda: "populated 1" not in (cgroup / "cgroup.events").read_text(), END_SECONDS, 0.005):
+        raise LabError(f"processes still run {END_SECONDS} s after SIGKILL", where=str(cgroup))
     for folder, _, _ in os.walk(cgroup, topdown=False):
         Path(folder).rmdir()
 

@@ -32,6 +32,7 @@ from quorate.lab.network import Namespace, bridges
 from quorate.lab.process import Process
 from quorate.lab.software import Software, build_software
 from quorate.lab.spec import DamageSpec, DropSpec, LabSpec, Nodes
+from quorate.node.shared.waiting import polls
 from quorate.progress import Progress, Say
 
 T = TypeVar("T")
@@ -437,16 +438,17 @@ class Lab:
         def wait(machine: Machine) -> None:
             self.namespace.enter()  # this thread alone
             address = str(self.spec.lab_address(machine.name))
-            while not access.is_answering(address):
-                if machine.condition() is not Condition.RUNNING or time.monotonic() > started + BOOT_SECONDS:
-                    tail = "\n".join(machine.tail())
-                    raise LabError(
-                        f"it doesn't boot ({machine.condition()}); the last lines of its console:\n{tail}",
-                        where=machine.name,
-                        todo=f"read the whole console with `quorate lab console {machine.name}`",
-                    )
-                time.sleep(0.1)
-            say(f"{machine.name} answers after {time.monotonic() - started:.1f} s")
+            for _ in polls(started + BOOT_SECONDS - time.monotonic(), 0.1):
+                if access.is_answering(address):
+                    return say(f"{machine.name} answers after {time.monotonic() - started:.1f} s")
+                if machine.condition() is not Condition.RUNNING:
+                    break
+            tail = "\n".join(machine.tail())
+            raise LabError(
+                f"it doesn't boot ({machine.condition()}); the last lines of its console:\n{tail}",
+                where=machine.name,
+                todo=f"read the whole console with `quorate lab console {machine.name}`",
+            )
 
         with ThreadPoolExecutor() as pool:
             for result in [pool.submit(wait, machine) for machine in self.machines()]:

@@ -5,11 +5,11 @@ import os
 import signal
 import subprocess
 import threading
-import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from quorate.errors import LabError
+from quorate.node.shared.waiting import until
 
 END_SECONDS = 60
 """The longest time that killed processes take to end. A kernel with gigabytes of memory needs over ten seconds."""
@@ -63,11 +63,8 @@ class Process:
             return
         with contextlib.suppress(ProcessLookupError):
             os.killpg(pid, signal.SIGKILL)
-        deadline = time.monotonic() + END_SECONDS
-        while self.pid() is not None:
-            if time.monotonic() > deadline:
-                raise LabError(f"process {pid} still runs {END_SECONDS} s after SIGKILL", where=str(self.file))
-            time.sleep(0.005)  # it may not be a child of this process, so wait(2) can't be used
+        if not until(lambda: self.pid() is None, END_SECONDS, 0.005):  # wait(2) works only for a child
+            raise LabError(f"process {pid} still runs {END_SECONDS} s after SIGKILL", where=str(self.file))
 
 
 @contextlib.contextmanager

@@ -17,28 +17,24 @@ One cause gives one sentence. Without power, a node also lacks its links, its in
 a volume; these are left out. Something is left out only if its cause is reported, so the list is never empty by that.
 """
 
-import asyncio
 import itertools
-import time
 from collections.abc import Iterator, Sequence
 
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts
-from quorate.hosts.waiting import Patience, pause
+from quorate.hosts.waiting import Patience
 from quorate.live import brokers, copies, replicas
 from quorate.live.placement import kept_stopped, misplaced, torn
 from quorate.live.reading import ALL_STOPPED, read
 from quorate.live.state import NodeState, State
 from quorate.node.galera.start import DIVERGED
-from quorate.progress import Say
+from quorate.progress import Say, without_repeats
 from quorate.services.database import galera, galera_members
 
 CHOICES = "`quorate recover database` shows what each choice loses."
 TIMEOUT = 180.0
 INTERVAL = 2.0
-FIRST_ANSWER = 60.0
-"""Seconds to wait at least for the first state. A short time-out must not fail because this machine is busy."""
 
 
 def unmet(design: Design, state: State) -> list[str]:
@@ -228,31 +224,22 @@ async def wait_until_ready(
     Raises:
         HostError: `timeout` seconds without progress, or planned work. The message has all unmet conditions.
     """
-    missing = ["The nodes haven't answered yet. They, or this machine, may be overloaded."]
-    patience = Patience(timeout)
-    try:
-        async with asyncio.timeout(max(timeout, FIRST_ANSWER)) as limit:
-            shown, split = "", {}
-            while missing:
-                asked = time.monotonic()
-                state = await read(hosts, design)
-                missing = faults(design, state)
-                patience.saw(tuple(missing))
-                limit.reschedule(patience.end)
-                split, before = copies.split(design, state), split
-                if split and split == before:  # not only for the moment in which DRBD connects
-                    raise copies.SplitBrain(design, split)
-                if missing:
-                    if (line := summary(missing)) != shown:
-                        say(line)
-                        shown = line
-                    await pause(asked, interval)
-    except TimeoutError:
+    say, split = without_repeats(say), {}
+    async for patience in Patience(timeout, interval):
+        state = await read(hosts, design)
+        split, before = copies.split(design, state), split
+        if split and split == before:  # not only for the moment in which DRBD connects
+            raise copies.SplitBrain(design, split)
+        if not (missing := faults(design, state)):
+            break
+        patience.saw(tuple(missing))
+        say(summary(missing))
+    else:
         raise HostError(
             f"not ready, and no progress for {timeout:g} s:\n" + _listed(missing),
             where=design.cluster,
             todo="`quorate status` shows the current state, and `journalctl -u pacemaker` on the nodes the reasons.",
-        ) from None
+        )
     if (work := planned(design, state)) and not despite_maintenance:
         raise HostError("not ready, because of planned work:\n" + _listed(work), where=design.cluster)
     return state

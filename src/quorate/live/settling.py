@@ -6,18 +6,17 @@ started the cluster.
 """
 
 import dataclasses
-import time
 from dataclasses import dataclass
 
 from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts
-from quorate.hosts.waiting import Patience, pause
+from quorate.hosts.waiting import Patience
 from quorate.live import copies
 from quorate.live.readiness import faults, summary, unmet
 from quorate.live.reading import read
 from quorate.live.state import State
-from quorate.progress import Say
+from quorate.progress import Say, without_repeats
 
 EVERY = 2.0
 """Seconds between two inspections. Each starts a process on every node, while the nodes serve clients."""
@@ -40,11 +39,9 @@ async def settle(hosts: Hosts, design: Design, say: Say, limit: float, *, despit
     With `despite_maintenance`, nodes in standby or maintenance don't count.
     """
     judge = faults if despite_maintenance else unmet
-    patience = Patience(limit)
     failures: dict[str, None] = {}
-    shown, split = "", {}
-    while not patience.is_over:
-        asked = time.monotonic()
+    say, split = without_repeats(say), {}
+    async for patience in Patience(limit, EVERY):
         state = await read(hosts, design)
         split, before = copies.split(design, state), split
         if split and split == before:  # not only for the moment in which DRBD connects
@@ -56,10 +53,8 @@ async def settle(hosts: Hosts, design: Design, say: Say, limit: float, *, despit
         if not missing:
             failures |= dict.fromkeys(state.failed_actions)
             await clean_up(hosts, design, state)
-        elif (line := summary(missing)) != shown:
-            say(line)
-            shown = line
-        await pause(asked, EVERY)
+        else:
+            say(summary(missing))
     return Settled(False, tuple(failures))
 
 

@@ -5,7 +5,6 @@ configuration. RabbitMQ can also force a last copy to continue alone, but only t
 maintainers reserve for disasters (rabbitmq-server pull request 8322).
 """
 
-import asyncio
 import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
@@ -13,6 +12,7 @@ from dataclasses import dataclass
 from quorate.design.model import Design
 from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts
+from quorate.hosts.waiting import Patience
 from quorate.live import State, brokers, read
 from quorate.live.state import Broker
 from quorate.progress import Say
@@ -90,17 +90,13 @@ async def begin(hosts: Hosts, design: Design, node: str, say: Say) -> None:
 
 async def _until(hosts: Hosts, design: Design, verb: str, is_done: Callable[[State], bool]) -> None:
     """Polls the state. Pacemaker may never be idle: without brokers or OVN, other services keep trying to start."""
-    try:
-        async with asyncio.timeout(LIMIT):
-            while True:
-                if is_done(await read(hosts, design)):
-                    return
-                await asyncio.sleep(1)
-    except TimeoutError:
-        raise HostError(
-            f"the brokers don't all {verb} within {LIMIT:g} s",
-            todo="`quorate status` shows the reason. Afterwards, run the same command again.",
-        ) from None
+    async for _ in Patience(LIMIT, 1):
+        if is_done(await read(hosts, design)):
+            return
+    raise HostError(
+        f"the brokers don't all {verb} within {LIMIT:g} s",
+        todo="`quorate status` shows the reason. Afterwards, run the same command again.",
+    )
 
 
 def _are_stopped(state: State) -> bool:

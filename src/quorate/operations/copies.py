@@ -1,11 +1,11 @@
 """The kinds of replicated data between whose copies `recover` lets an operator choose."""
 
-import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 
 from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts
+from quorate.hosts.waiting import Patience
 from quorate.live import State, galera_copies, read
 from quorate.live.copies import moment
 from quorate.live.ovn import server_hosts
@@ -192,16 +192,12 @@ async def _until_active(
 ) -> None:
     """Waits until the service runs with the node's data."""
     say(f"waiting until {service} is active")
-    try:
-        async with asyncio.timeout(START_LIMIT):
-            while True:
-                state = await read(hosts, site.design)
-                if state.active[service] and is_there(state):
-                    return
-                await asyncio.sleep(1)
-    except TimeoutError:
-        raise HostError(
-            f"{service} isn't active after {START_LIMIT:g} s. Its data is from {node} now.",
-            where=node,
-            todo="`quorate status` shows what is missing.",
-        ) from None
+    async for _ in Patience(START_LIMIT, 1):
+        state = await read(hosts, site.design)
+        if state.active[service] and is_there(state):
+            return
+    raise HostError(
+        f"{service} isn't active after {START_LIMIT:g} s. Its data is from {node} now.",
+        where=node,
+        todo="`quorate status` shows what is missing.",
+    )

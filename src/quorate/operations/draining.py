@@ -3,7 +3,6 @@
 The host is disabled in Nova, so it gets no new servers, and `evacuate` doesn't fence it.
 """
 
-import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
@@ -11,7 +10,7 @@ from typing import Any
 from quorate import node
 from quorate.errors import HostError, Refused
 from quorate.hosts import Hosts, guests
-from quorate.hosts.waiting import Patience, pause, until
+from quorate.hosts.waiting import Patience, until
 from quorate.live import ovn
 from quorate.live.effects import Effect, Kind
 from quorate.node.tasks.maintenance import REASON
@@ -163,24 +162,22 @@ class Hypervisor:
 
     async def _migrate(self, say: Say, kept: Sequence[str]) -> None:
         tried: list[str] = []
-        patience, means = Patience(STALL_TIMEOUT), f"{self.name} stays disabled in Nova."
+        means = f"{self.name} stays disabled in Nova."
         todo = (
             "`openstack server event list SERVER` leads to the cause. Then run this command again, or undo it with "
             "`--end`."
         )
-        while True:
-            asked, answer = time.monotonic(), await self._ask("drain", f"{means} {todo}", tried, kept)
+        async for patience in Patience(STALL_TIMEOUT, INTERVAL):
+            answer = await self._ask("drain", f"{means} {todo}", tried, kept)
             left = answer["left"]
             if started := answer.get("started"):
                 tried.append(started)
                 say(f"migrating {started} ({len(left)} left)")
-            patience.saw(str(left))
-            if patience.is_over:
-                why = f"has made no progress for {STALL_TIMEOUT:g} s"
-                answer["stuck"] = {server: f"{why} ({state})" for server, state in left.items()}
             if "stuck" in answer:
                 return self._require_permitted(answer["stuck"], means, todo)
-            await pause(asked, INTERVAL)
+            patience.saw(str(left))
+        why = f"has made no progress for {STALL_TIMEOUT:g} s"
+        return self._require_permitted({server: f"{why} ({state})" for server, state in left.items()}, means, todo)
 
     async def enable(self, say: Say) -> None:
         """Waits until nova-compute runs. Earlier, `evacuate` could fence the node."""

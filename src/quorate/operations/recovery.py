@@ -22,7 +22,6 @@ After the loss of a node:
 3. The constraint passes to the chosen node, and Pacemaker promotes it. The other copy can't be promoted from now on.
 """
 
-import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 
@@ -34,11 +33,12 @@ from quorate.hosts import Host, Hosts, pacemaker
 from quorate.hosts.facts import DrbdState
 from quorate.hosts.generations import Generations, Relation
 from quorate.hosts.inspection import inspect_hosts, states_of
+from quorate.hosts.waiting import Patience
 from quorate.node.agents import fence_peer
 from quorate.progress import Say
 from quorate.services.blocks.replicated_filesystem import clone_id
 from quorate.services.parts import Volume
-from quorate.steps.storage.replication import replica
+from quorate.steps.storage.replication import reaches, replica
 from quorate.steps.storage.volumes import run_locked
 
 APART = ("StandAlone", "WFConnection")
@@ -206,19 +206,12 @@ async def _until_unpromoted(hosts: Hosts, design: Design, volume: Volume, node: 
     """Waits until Pacemaker has started the volume on a node, and has no pending action there."""
     primitive = next(each.primitive.id for each in design.resources if each.id == clone_id(volume.name))
     wanted = (primitive, node, "Unpromoted", False)
-    try:
-        async with asyncio.timeout(LIMIT):
-            while True:
-                answers = await inspect_hosts(hosts, {node: pacemaker.STATUS})
-                states = states_of(answers)
-                status = pacemaker.best_status(states)
-                for each in status.instances if status else ():
-                    if (each.id, each.node, each.role, each.failed) == wanted:
-                        return
-                await asyncio.sleep(1)
-    except TimeoutError:
-        todo = "`quorate status` shows the reason. Then run the same command again."
-        raise HostError(f"Pacemaker hasn't started {primitive} after {LIMIT:g} s", where=node, todo=todo) from None
+    async for _ in Patience(LIMIT, 1):
+        status = pacemaker.best_status(states_of(await inspect_hosts(hosts, {node: pacemaker.STATUS})))
+        if status and any((each.id, each.node, each.role, each.failed) == wanted for each in status.instances):
+            return
+    todo = "`quorate status` shows the reason. Then run the same command again."
+    raise HostError(f"Pacemaker hasn't started {primitive} after {LIMIT:g} s", where=node, todo=todo)
 
 
 async def _hold_constraint(member: Host, volume: Volume, holder: str) -> None:
@@ -249,16 +242,10 @@ async def _discard(other: Host, chosen: Host, volume: Volume) -> None:
 
 async def _until(host: Host, volume: Volume, done: Callable[[DrbdState | None], bool], problem: str) -> None:
     """Waits for a state of DRBD."""
-    side = None
-    try:
-        async with asyncio.timeout(LIMIT):
-            while True:
-                if done(side := await replica(host, volume)):
-                    return
-                await asyncio.sleep(0.5)
-    except TimeoutError:
+    if not await reaches(host, volume, done, LIMIT):
+        side = await replica(host, volume)
         raise HostError(
             f"volume {volume.name} {problem} after {LIMIT:g} s ({side.connection if side else 'not active'})",
             where=host.name,
             todo="`quorate status` and `journalctl -k` on this host show the reason. Then run the same command again.",
-        ) from None
+        )

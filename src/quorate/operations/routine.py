@@ -5,7 +5,6 @@ first. All raise Refused and HostError.
 """
 
 import copy
-import time
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 
@@ -17,13 +16,13 @@ from quorate.errors import HostError, InputError, Refused
 from quorate.hosts import Hosts, pacemaker
 from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_hosts, states_of
-from quorate.hosts.waiting import Patience, pause, until
+from quorate.hosts.waiting import Patience, until
 from quorate.live import State, effects
 from quorate.live.effects import RECONNECT, UNKNOWN, Effect, Kind
 from quorate.live.placement import misplaced
 from quorate.live.scheduler import predict_change
 from quorate.operations import standby, switching
-from quorate.progress import Say
+from quorate.progress import Say, without_repeats
 from quorate.steps.pacemaker.managed import managed
 from quorate.steps.pacemaker.restarts import RESTART_TIMEOUT, RestartManaged, restart_at_once
 
@@ -196,17 +195,14 @@ async def wait_for_services(hosts: Hosts, design: Design, say: Say) -> None:
     """Waits until the online nodes run all their services with all data. Unrelated faults, such as that of a BMC, don't
     count.
     """
-    patience, shown = Patience(RESTART_TIMEOUT), ""
-    while True:
-        asked, state = time.monotonic(), await live.read(hosts, design)
+    say = without_repeats(say)
+    async for patience in Patience(RESTART_TIMEOUT, 1):
+        state = await live.read(hosts, design)
         if not (missing := tuple(_incomplete(design, state, ""))):
             return
         patience.saw((missing, str(state.replicas)))
-        if patience.is_over:
-            raise HostError(f"no progress for {RESTART_TIMEOUT:g} s: {missing[0]}", todo="`quorate status` has more.")
-        if missing[0] != shown:
-            say(shown := missing[0])
-        await pause(asked, 1.0)
+        say(missing[0])
+    raise HostError(f"no progress for {RESTART_TIMEOUT:g} s: {missing[0]}", todo="`quorate status` has more.")
 
 
 def _require(what: str, design: Design, state: State, spared: str = "") -> None:

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 from quorate.design.model import Design
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
-from quorate.node.backups.scratch import client
+from quorate.node.shared.mariadb import client
 from quorate.services.compute.after_restore import ALLOCATIONS, SERVERS
 from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.services.declaration import Table
@@ -37,8 +37,7 @@ class Sql:
 
     async def run(self, statements: str) -> str:
         """Executes statements. They are in no argument list."""
-        form = ("--batch", "--raw", "--skip-column-names", "--default-character-set=utf8mb4")
-        return (await self.host.run(*client(self.socket), *form, input=statements, timeout=TIMEOUT)).stdout
+        return (await self.host.run(*client(self.socket), "--raw", input=statements, timeout=TIMEOUT)).stdout
 
     async def rows(self, table: Table, columns: str, condition: str = "TRUE") -> list[list[Any]]:
         """The rows of a table. The arguments must be constants."""

@@ -8,9 +8,9 @@ reject all clients until then.
 
 from quorate.design.model import Design
 from quorate.hosts.ssh import Host
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
 from quorate.services.openstack import account_secret
-from quorate.steps.data.databases import CLIENT
 from quorate.steps.pacemaker.managed import managed
 from quorate.steps.pacemaker.restarts import restart_at_once
 
@@ -28,7 +28,7 @@ async def replaced(host: Host, design: Design, before: str) -> list[str]:
     """
     both = f"keystone.local_user AS now JOIN `{before}`.local_user AS earlier USING (domain_id, name)"
     changed = f"SELECT now.name FROM {both} WHERE now.user_id <> earlier.user_id"  # noqa: S608  names from `exchange`
-    names = (await host.run(*CLIENT, "--batch", "--skip-column-names", f"--execute={changed}")).stdout.splitlines()
+    names = (await host.run(*CLIENT, f"--execute={changed}")).stdout.splitlines()
     secrets = {account.secret for account in design.accounts if account.name in names}
     units = {unit for name, each in design.services.items() if account_secret(name) in secrets for unit in each.units}
     return [each.resource for each in managed(design) if each.is_cloned and each.unit in units]

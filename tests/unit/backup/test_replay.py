@@ -19,8 +19,8 @@ from quorate.backup import logs, making, replay
 from quorate.backup.catalogue import Backup, Unusable, before
 from quorate.backup.targets import Target
 from quorate.errors import HostError
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Silent
-from quorate.steps.data.databases import CLIENT
 
 
 def next_second() -> int:
@@ -73,7 +73,7 @@ async def names_at(
         await replay.restore(scratch, target, backup, key, Silent(), running, until)
         second = Server(server.socket.parent / "second" / "socket")
         query = "--execute=SELECT name FROM keystone.project WHERE id >= 10 ORDER BY id"
-        found = (await second.run(*CLIENT, "--batch", "--skip-column-names", query)).stdout.split()
+        found = (await second.run(*CLIENT, query)).stdout.split()
         if exchange:
             await scratch.exchange(["keystone"], "20270201_030000")
         return found

@@ -19,7 +19,6 @@ from quorate.credentials.certificates import Names, read_pair
 from quorate.hosts.facts import HostState
 from quorate.hosts.inspection import host_state
 from quorate.node.inspection import host as inspect
-from quorate.node.inspection import sql as inspect_sql
 from quorate.services.database import mariadb as database
 from quorate.services.parts import Schema
 from quorate.steps import marks
@@ -62,7 +61,7 @@ def running(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Databas
     # Names aren't resolved, or else the anonymous account of the local host would come first.
     options = ("--no-defaults", "--skip-name-resolve", f"--ssl-cert={path}", f"--ssl-key={path}")
     with mariadb.running(*options, port=port) as server:
-        monkeypatch.setattr(inspect_sql, "SQL_SOCKET", str(server.socket))
+        monkeypatch.setattr("quorate.node.shared.mariadb.SOCKET", str(server.socket))
         yield Database(server, port, authority)
 
 
@@ -147,7 +146,7 @@ def test_services_verify_the_certificate_once_the_running_server_has_one(
     assert new in step.wanted(running.view(look))
     assert new in step.wanted({"ctl1": HostState("ctl1")}), "a server that isn't running will have it"
     with mariadb.running() as other:
-        monkeypatch.setattr(inspect_sql, "SQL_SOCKET", str(other.socket))
+        monkeypatch.setattr("quorate.node.shared.mariadb.SOCKET", str(other.socket))
         view = running.view(look)
         assert old in step.wanted(view)
         require = RequireTls(("keystone",), ("ctl1",), ())

@@ -10,6 +10,7 @@ from quorate.cluster.loading import load
 from quorate.converge import obstacles
 from quorate.design import work_out
 from quorate.hosts.facts import CommandOutput, FileState, GaleraState, HostState, Request, SqlState, UnitState
+from quorate.hosts.waiting import Patience
 from quorate.services.database import galera
 from quorate.services.database import mariadb as database
 from quorate.steps.data.databases import SetVariables
@@ -73,10 +74,8 @@ def test_a_server_restarts_only_while_the_others_have_all_data(monkeypatch: pyte
         others = {name: HostState(name, galera=GaleraState(True, "Synced")) for name in requests}
         return others | {"ctl2": HostState("ctl2", galera=GaleraState(healthy, state))}
 
-    async def pause(*_: float) -> None: ...
-
     monkeypatch.setattr(restarts, "inspect_hosts", inspect)
-    monkeypatch.setattr(restarts, "pause", pause)
+    monkeypatch.setattr(restarts, "Patience", lambda seconds, _every: Patience(seconds, 0))
     said: list[str] = []
     asyncio.run(RestartManaged(server())._wait_for_data(Recorder(), said.append))  # type: ignore[arg-type]
     assert said == ["waiting for current data on ctl2"]

@@ -14,10 +14,10 @@ from quorate.errors import HostError, Refused
 from quorate.hosts import CommandFailed, Result
 from quorate.hosts.facts import CommandOutput, HostState, Revisions
 from quorate.node.inspection.sql import UNFINISHED
+from quorate.node.shared.mariadb import CLIENT
 from quorate.services.parts import Schema
 from quorate.steps import locks
 from quorate.steps.data import migrations
-from quorate.steps.data.databases import CLIENT
 from quorate.steps.data.migrations import Migrate
 
 from .settled import MONITOR

@@ -21,7 +21,6 @@ from quorate.hosts import Result
 from quorate.hosts.facts import HostState
 from quorate.hosts.inspection import host_state
 from quorate.node.inspection import host as inspect
-from quorate.node.inspection import sql as inspect_sql
 from quorate.services.database import database_settings
 from quorate.services.database import mariadb as database
 from quorate.steps.data.databases import MEMORY, SetVariables, obstacles
@@ -54,7 +53,7 @@ def test_a_running_server_stops_rejecting_changes_of_changed_rows(
     """Services don't repeat a transaction after error 1020."""
     (tmp_path / "default.cnf").write_text("[mariadbd]\ninnodb_snapshot_isolation = ON\n")  # as in MariaDB 11.8
     with mariadb.running(f"--defaults-file={tmp_path}/default.cnf") as server:
-        monkeypatch.setattr(inspect_sql, "SQL_SOCKET", str(server.socket))
+        monkeypatch.setattr("quorate.node.shared.mariadb.SOCKET", str(server.socket))
         step = SetVariables(("ctl1",))
         [request] = step.requests().values()
 
@@ -95,7 +94,7 @@ def test_a_running_server_gets_the_settings_of_the_site_once(monkeypatch: pytest
     own = database_settings.read(written)
     assert own.refused == ()
     with mariadb.running() as server:
-        monkeypatch.setattr(inspect_sql, "SQL_SOCKET", str(server.socket))
+        monkeypatch.setattr("quorate.node.shared.mariadb.SOCKET", str(server.socket))
         step = SetVariables(("ctl1",), own.dynamic)
         [request] = step.requests().values()
 

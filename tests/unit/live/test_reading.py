@@ -477,7 +477,7 @@ def test_a_slow_first_answer_is_awaited(design: Design, monkeypatch: pytest.Monk
 def test_a_timeout_without_any_answer_has_a_reason(
     design: Design, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(readiness, "FIRST_ANSWER", 0.2)
+    monkeypatch.setattr("quorate.hosts.connecting.CONNECT_TIMEOUT", 0.2)
     config = tmp_path / "ssh_config"
     config.write_text("")
     with socket.create_server(("127.0.0.1", 0)) as silent:  # accepts connections, and never answers
@@ -487,5 +487,5 @@ def test_a_timeout_without_any_answer_has_a_reason(
             async with Hosts(endpoints, config) as hosts:
                 await wait_until_ready(hosts, design, lambda _line: None, timeout=0.2)
 
-        with pytest.raises(HostError, match="haven't answered yet"):
+        with pytest.raises(HostError, match="no answer within"):
             asyncio.run(wait())

@@ -92,7 +92,7 @@ def client(tmp_path: Path, empty_database: Path, monkeypatch: pytest.MonkeyPatch
     as_root = ["--user=root"] if os.geteuid() == 0 else []
     options = [f"--datadir={tmp_path}/data", f"--socket={socket}", "--skip-networking", "--innodb-log-file-size=4M"]
     server = subprocess.Popen(["/usr/sbin/mariadbd", "--no-defaults", *as_root, *options], stderr=subprocess.DEVNULL)
-    monkeypatch.setattr(inspect_sql, "SQL_SOCKET", str(socket))
+    monkeypatch.setattr("quorate.node.shared.mariadb.SOCKET", str(socket))
 
     def execute(statements: str) -> None:
         argv = ["mariadb", "--no-defaults", "--user=root", f"--socket={socket}"]
@@ -223,7 +223,7 @@ def test_a_rejected_log_in_is_an_error(client: Client) -> None:
 
 
 def test_on_a_node_without_a_server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(inspect_sql, "SQL_SOCKET", str(tmp_path / "socket"))
+    monkeypatch.setattr("quorate.node.shared.mariadb.SOCKET", str(tmp_path / "socket"))
     assert look() is None
 
 

@@ -13,6 +13,7 @@ from quorate.drill.clients import outage
 from quorate.drill.clients.load import Config
 from quorate.drill.clients.record import Reader, Record, Write
 from quorate.errors import QuorateError
+from quorate.hosts.waiting import Patience
 
 READ_EVERY = 0.1
 """Seconds between two reads of the record."""
@@ -46,8 +47,7 @@ class Probing:
         Raises:
             QuorateError: the probe has ended unexpectedly.
         """
-        deadline = time.monotonic() + timeout
-        while True:
+        async for _ in Patience(timeout, READ_EVERY):
             if self._process.returncode is not None:
                 raise QuorateError(
                     f"the probe of {self.service} ended unexpectedly, with status {self._process.returncode}",
@@ -59,9 +59,7 @@ class Probing:
             self._recent = [w for w in self._recent if w.ended > now - seconds - 1]
             if now > since + seconds and outage.steady(self._recent, now, seconds, self._config.rate, since):
                 return True
-            if time.monotonic() > deadline:
-                return False
-            await asyncio.sleep(READ_EVERY)
+        return False
 
     def last_error(self) -> str:
         """Why the load isn't steady: the error of the latest failed operation, if there is one."""

@@ -7,7 +7,6 @@ A busy Nova takes many seconds for a request. So this probe is slow, and sends f
 """
 
 import asyncio
-import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
@@ -18,6 +17,7 @@ from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import Write
 from quorate.drill.probes import rest
 from quorate.errors import HostError
+from quorate.hosts.waiting import Patience
 
 if TYPE_CHECKING:
     from quorate.drill.clients.probe import ProbeContext
@@ -80,16 +80,14 @@ class Compute:
 
     async def _aggregates(self) -> Mapping[int, str]:
         """The names of the drill's aggregates, by ID. Raises HostError."""
-        given_up = time.monotonic() + READ_LIMIT
-        while True:
+        async for patience in Patience(READ_LIMIT, PAUSE):
             try:
                 async with rest.administrator(self._context) as (client, token):
                     answer = await client.ask("GET", PATH, 200, token=token)
                 break
             except HostError:
-                if time.monotonic() > given_up:
+                if patience.is_over:
                     raise
-            await asyncio.sleep(PAUSE)
         found = {each["id"]: str(each["name"]) for each in answer.json()["aggregates"]}
         return {id_: name for id_, name in found.items() if name.startswith(self._prefix)}
 

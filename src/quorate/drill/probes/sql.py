@@ -24,6 +24,7 @@ from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import STALE, Outcome, Write
+from quorate.node.shared.mariadb import CLIENT
 
 if TYPE_CHECKING:
     from quorate.drill.clients.probe import ProbeContext
@@ -339,10 +340,7 @@ class Sql:
 
     async def _sql(self, statements: str) -> str:
         host: Host = await self._context.active_host()
-        result = await host.run(
-            "mariadb", "--skip-ssl", "--batch", "--skip-column-names", input=statements, timeout=120
-        )
-        return result.stdout
+        return (await host.run(*CLIENT, input=statements, timeout=120)).stdout
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ the objective, the drill heals its fault at once and ends as `stopped` with the 
 
 import asyncio
 import contextlib
+import math
 import time
 from collections.abc import AsyncIterator, Collection, Iterator, Mapping
 from dataclasses import dataclass
@@ -20,7 +21,7 @@ from quorate.drill.spec import Aborted, Drill
 from quorate.errors import HostError, Refused
 from quorate.hosts.facts import HostState
 from quorate.hosts.inspection import inspect_host
-from quorate.hosts.waiting import pause
+from quorate.hosts.waiting import Patience
 from quorate.live.state import State
 
 EVERY = 2.0
@@ -132,8 +133,9 @@ async def _inspect(drill: Drill, watched: Watch, folder: Path) -> str:
     """Inspects the cluster until there is a reason to end the drill, and returns it."""
     readers = {service: Reader(folder / f"{service}.tsv") for service in watched.limits}
     last_success, first_seen = dict.fromkeys(readers, time.time()), dict[str, float]()
+    rounds = Patience(math.inf, EVERY)
     while True:
-        asked = time.monotonic()
+        await anext(rounds)
         for service, reader in readers.items():
             last_success[service] = max(
                 [last_success[service], *(write.ended for write in reader.more() if write.served)]
@@ -145,7 +147,6 @@ async def _inspect(drill: Drill, watched: Watch, folder: Path) -> str:
         first_seen = {failure: first_seen.get(failure, now) for failure in seen}
         if lasting := [failure for failure, since in first_seen.items() if now - since >= CONFIRMED]:
             return "; ".join(lasting)
-        await pause(asked, EVERY)
 
 
 async def _state(drill: Drill) -> State:

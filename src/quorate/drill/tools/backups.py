@@ -9,12 +9,11 @@ from quorate.backup.site import KEY, RESTORING
 from quorate.errors import QuorateError
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Silent
 from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.site import Site
-from quorate.steps.data.databases import CLIENT
 
-SQL = (*CLIENT, "--batch", "--skip-column-names")
 FIND = """
 SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES
 WHERE TABLE_SCHEMA REGEXP '^quorate_drill_[0-9tz]+$' ORDER BY TABLE_SCHEMA DESC, TABLE_NAME;
@@ -39,7 +38,7 @@ class DrillBackups:
     async def delete_tables(self) -> None:
         """Blocks writes until the next second, and drops the tables in it. So no earlier second has half of them."""
         host = await self._host()
-        found = [line.split("\t") for line in (await host.run(*SQL, input=FIND)).stdout.splitlines()]
+        found = [line.split("\t") for line in (await host.run(*CLIENT, input=FIND)).stdout.splitlines()]
         if not found:
             raise QuorateError("the drill has no client of the database", todo="Add `--probe database`.")
         schema = found[0][0]
@@ -50,7 +49,7 @@ class DrillBackups:
             "SELECT UNIX_TIMESTAMP()",
             f"DROP TABLE {', '.join(tables)}",
         ]
-        answer = await host.run(*SQL, input=";\n".join(statements) + ";\n")
+        answer = await host.run(*CLIENT, input=";\n".join(statements) + ";\n")
         self._deleted = schema, int(answer.stdout)
 
     async def restore(self) -> None:

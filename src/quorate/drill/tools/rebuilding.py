@@ -13,11 +13,11 @@ from quorate import terminal
 from quorate.drill.tools import own_commands
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Silent
 from quorate.services import image
 from quorate.services.database import mariadb
 from quorate.site import Site
-from quorate.steps.data.databases import CLIENT
 
 INTERVAL = 5.0
 """Seconds under load between the backup, the copy of later changes, and the loss."""

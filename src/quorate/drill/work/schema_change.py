@@ -4,7 +4,7 @@ import asyncio
 import math
 
 from quorate.drill.work.work import TABLE, Work
-from quorate.steps.data.databases import CLIENT
+from quorate.node.shared.mariadb import CLIENT
 
 SECONDS = 6.0
 """Processor time of the change on one server. MariaDB allows no function that sleeps in a column."""

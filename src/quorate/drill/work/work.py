@@ -8,9 +8,9 @@ from pathlib import Path
 from quorate.drill.spec import Drill, active_host
 from quorate.errors import HostError, QuorateError
 from quorate.hosts.waiting import until
+from quorate.node.shared.mariadb import CLIENT
 from quorate.services.database import mariadb
 from quorate.services.parts import ServiceDesign
-from quorate.steps.data.databases import CLIENT
 
 SCHEMA = "quorate_drill_work"
 """The database with the test data. A restore keeps the replaced one under a name that begins like this."""
@@ -51,7 +51,7 @@ class Work:
     async def sql(self, statements: str, node: str | None = None) -> str:
         """Runs SQL on a node, by default on the one that is active now. Raises HostError."""
         host = await (self.drill.hosts.host(node) if node else active_host(self.drill, mariadb.NAME))
-        return (await host.run(*CLIENT, "--batch", "--skip-column-names", input=statements, timeout=SQL_LIMIT)).stdout
+        return (await host.run(*CLIENT, input=statements, timeout=SQL_LIMIT)).stdout
 
     async def fill(self, rows: int) -> None:
         """Creates the table, with `version` 1 in each row. Raises HostError."""

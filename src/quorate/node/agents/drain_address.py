@@ -20,7 +20,8 @@ import os
 import socket
 import subprocess
 import sys
-import time
+
+from quorate.node.shared.waiting import polls
 
 TYPE_CHECKING = False  # as in `typing`, without its import
 if TYPE_CHECKING:
@@ -79,10 +80,10 @@ def connections(address: str) -> "set[str]":
 
 def outlasting(address: str, limit: float, ignored: "set[str]") -> "set[str]":
     """Waits until the present connections have ended. Returns the rest, and the ignored ones."""
-    deadline, left = time.monotonic() + limit, connections(address) - ignored
-    while left and time.monotonic() < deadline:
-        time.sleep(0.1)
-        left &= connections(address)
+    left = connections(address) - ignored
+    for _ in polls(limit, 0.1):
+        if not (left := left & connections(address)):
+            break
     return left | ignored
 
 

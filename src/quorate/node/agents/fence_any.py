@@ -17,10 +17,10 @@ import subprocess
 import sys
 import syslog
 import tempfile
-import time
 from collections.abc import Mapping
 
 from quorate.node.agents.fence_parameters import AGENT, CA_FILE, DEVICE, OPTIONS_FILE, PARAMETERS, switching_limit
+from quorate.node.shared.waiting import polls
 
 AGENTS, RUN = "/usr/sbin", "/run"
 SWITCHING_ON, PAUSE = 300, 5
@@ -114,8 +114,7 @@ def fence(options: Mapping[str, str], secrets: Mapping[str, str]) -> tuple[int, 
 
 def _switch_on(path: str, options: Mapping[str, str], secrets: Mapping[str, str]) -> None:
     syslog.openlog("fence_quorate")
-    end = time.monotonic() + SWITCHING_ON
-    while time.monotonic() < end:
+    for _ in polls(SWITCHING_ON, PAUSE):
         with open(path, "rb") as wanted:
             fcntl.flock(wanted, fcntl.LOCK_EX)
             if not wanted.read():
@@ -124,7 +123,6 @@ def _switch_on(path: str, options: Mapping[str, str], secrets: Mapping[str, str]
         syslog.syslog(f"{options[DEVICE]}: {output}")
         if status == 0:
             return
-        time.sleep(PAUSE)
     syslog.syslog(f"{options[DEVICE]}: The node couldn't be switched on. An operator must do that.")
 
 

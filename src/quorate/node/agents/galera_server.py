@@ -87,11 +87,13 @@ def drain() -> str:
     """Waits until the server has no clients, or for `DRAIN`. Returns an error's text: a failed stop means fencing."""
     import subprocess  # here, because it takes long to load
 
-    client = ("mariadb", "--no-defaults", "--skip-ssl", f"--socket={mariadb.SOCKET.value}", "--delimiter=//", "mysql")
+    from quorate.node.shared.mariadb import client
+
+    command = (*client(mariadb.SOCKET.value), "--delimiter=//", "mysql")
     try:
         open(LEAVING.value, "w").close()
         return subprocess.run(
-            client, input=CLOSE_IDLE, capture_output=True, text=True, timeout=DRAIN + 3
+            command, input=CLOSE_IDLE, capture_output=True, text=True, timeout=DRAIN + 3
         ).stderr.strip()
     except (OSError, subprocess.TimeoutExpired) as error:
         return str(error)

@@ -13,9 +13,9 @@ import contextlib
 import json
 import os
 import subprocess
-import time
 
 from quorate.node.agents import ocf
+from quorate.node.shared.waiting import polls, until
 
 GROUP = ocf.Parameter("group", "", "The volume group")
 VOLUME = ocf.Parameter("volume", "", "The logical volume with the saved targets")
@@ -59,15 +59,11 @@ def stop() -> int:
         run("targetctl", "clear")
     if is_mounted():
         run("umount", DIRECTORY.value)
-    deadline = time.monotonic() + ocf.patience()
-    while active_volumes():
-        # A program that has just ended, or udev, may still have a volume open.
-        problem = run("vgchange", "--activate", "n", GROUP.value, check=False)
-        if active_volumes():
-            if time.monotonic() > deadline:
-                raise ocf.ActionFailed(f"volumes of {GROUP.value} are in use: {problem}")
-            time.sleep(PAUSE)
-    return ocf.SUCCESS
+    for _ in polls(ocf.patience(), PAUSE):  # a program that has just ended, or udev, may still have a volume open
+        problem = run("vgchange", "--activate", "n", GROUP.value, check=False) if active_volumes() else ""
+        if not active_volumes():
+            return ocf.SUCCESS
+    raise ocf.ActionFailed(f"volumes of {GROUP.value} are in use: {problem}")
 
 
 def monitor() -> int:
@@ -76,11 +72,8 @@ def monitor() -> int:
         if active := active_volumes():
             raise ocf.ActionFailed(f"{DIRECTORY.value} isn't mounted, but volumes are active: {' '.join(active)}")
         return ocf.NOT_RUNNING
-    deadline = time.monotonic() + CHANGING
-    while not is_restored():
-        if time.monotonic() > deadline:
-            raise ocf.ActionFailed(f"the kernel has none of the targets in {saved_file()}")
-        time.sleep(PAUSE)
+    if not until(is_restored, CHANGING, PAUSE):
+        raise ocf.ActionFailed(f"the kernel has none of the targets in {saved_file()}")
     return ocf.SUCCESS
 
 

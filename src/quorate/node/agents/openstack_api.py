@@ -30,6 +30,7 @@ import time
 
 from quorate.node.agents import ocf
 from quorate.node.health import marks
+from quorate.node.shared.waiting import polls
 
 UNIT = ocf.Parameter("unit", "", "The service's systemd unit, with Type=notify if the service supports it")
 URL = ocf.Parameter("url", "", "The URL to monitor, http://ADDRESS:PORT/PATH; empty for a service without HTTP")
@@ -80,14 +81,13 @@ def start() -> int:
     except TimeoutError:
         ocf.warn(f"{UNIT.value} is still starting; systemd ends it if it hangs")
         return ocf.SUCCESS
-    deadline = time.monotonic() + ANSWER.seconds
-    while silent := silence(max(SOON, int(end - time.monotonic()))):
-        if time.monotonic() > deadline:
-            if is_starting(silent):
-                ocf.warn(f"{UNIT.value} has started, but {silent.why} yet")
-                return ocf.SUCCESS
-            raise ocf.ActionFailed(f"started, but {silent.why}")
-        time.sleep(0.1)
+    for _ in polls(ANSWER.seconds, 0.1):
+        if not (silent := silence(max(SOON, int(end - time.monotonic())))):
+            return ocf.SUCCESS
+    assert silent
+    if not is_starting(silent):
+        raise ocf.ActionFailed(f"started, but {silent.why}")
+    ocf.warn(f"{UNIT.value} has started, but {silent.why} yet")
     return ocf.SUCCESS
 
 
@@ -285,9 +285,9 @@ def lost_dependencies() -> list[str]:
     """The dependencies that stay silent for `CUT_OFF` seconds, or the store that the health monitor has lost."""
     if os.path.exists(WITHOUT_STORE):
         return ["its store"]
-    deadline = time.monotonic() + CUT_OFF
-    while (silent := silent_dependencies()) and time.monotonic() < deadline:
-        time.sleep(0.2)
+    for _ in polls(CUT_OFF, 0.2):
+        if not (silent := silent_dependencies()):
+            break
     return silent
 
 

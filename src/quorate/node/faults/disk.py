@@ -23,6 +23,7 @@ import sys
 import time
 
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.waiting import until
 
 TYPE_CHECKING = False  # as in `typing`, without its import
 if TYPE_CHECKING:
@@ -76,10 +77,8 @@ def restore(device: str, volume: str) -> None:
         if os.path.exists(_path(name)):
             _load(name, _original(name))
             os.remove(_path(name))
-        deadline = time.monotonic() + DETACH_SECONDS
-        while (disk := _disk(volume)) == "Failed" and time.monotonic() < deadline:
-            time.sleep(0.1)
-        if disk == "Diskless":
+        until(lambda: _disk(volume) != "Failed", DETACH_SECONDS, 0.1)
+        if _disk(volume) == "Diskless":
             attached = subprocess.run(["drbdadm", "attach", volume], capture_output=True, text=True)
             if attached.returncode:
                 raise Failed(f"drbdadm attach: {attached.stderr.strip()}")

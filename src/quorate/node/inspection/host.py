@@ -53,6 +53,7 @@ from quorate.node.galera import aside as galera_aside
 from quorate.node.galera.servers import galera_state, routed_to
 from quorate.node.inspection import clock, disks, files, reserves, sql
 from quorate.node.inspection.files import entries, read
+from quorate.node.shared import mariadb, proc_drbd
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -113,8 +114,8 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         commands["lvm"] = ["pvs", "--segments", *report]
     schemas, variables = request.get("schemas", ()), request.get("variables", ())
     hypervisors, cinder = request.get("hypervisors", ()), request.get("cinder", "")
-    if (schemas or variables or hypervisors or cinder) and os.path.exists(sql.SQL_SOCKET):
-        commands["sql"] = [*sql.SQL, f"--socket={sql.SQL_SOCKET}"]
+    if (schemas or variables or hypervisors or cinder) and os.path.exists(mariadb.SOCKET):
+        commands["sql"] = [*mariadb.client(mariadb.SOCKET), "--raw", "--force"]
         inputs["sql"] = sql.queries(
             schemas, request.get("catalogue", ""), request.get("cells", ()), variables, hypervisors, cinder
         )
@@ -129,7 +130,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
     for path in request.get("devices", ()):
         commands[f"blkid {path}"] = ["blkid", "--probe", "--output", "export", path]
 
-    replication = disks.drbd(read("/proc/drbd"))
+    replication = disks.drbd(read(proc_drbd.PATH))
     apart = [minor for minor, side in replication["devices"].items() if side["connection"] in disks.NOT_CONNECTED]
     commands |= {f"generations {minor}": ["drbdsetup", "get-gi", minor] for minor in apart}
 

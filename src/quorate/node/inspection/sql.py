@@ -11,11 +11,6 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import Any
 
 
-SQL_SOCKET = "/run/mysqld/mysqld.sock"
-SQL = [
-    *("mariadb", "--no-defaults", "--skip-ssl", "--user=root", "--connect-timeout=5"),
-    *("--batch", "--raw", "--skip-column-names", "--force"),
-]
 ASIDE = "quorate: set aside"
 """The comment of a database whose service has left the cluster file."""
 UNFINISHED = "quorate_unfinished"

@@ -8,4 +8,7 @@ members    whether the cluster can spare a node
 threads    the threads of a daemon
 cloud      a client of OpenStack's APIs
 errors     the failure of a program
+mariadb    the command line of MariaDB's clients
+proc_drbd  the state of DRBD's devices
+waiting    the polling loop
 """

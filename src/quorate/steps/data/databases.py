@@ -7,10 +7,8 @@ One run of the `mariadb` client, on the active node of the database, reads every
 No password is sent for a comparison: the server stores a hash, which is calculated here.
 """
 
-import asyncio
 import hashlib
 import re
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
@@ -19,8 +17,9 @@ from quorate.errors import HostError
 from quorate.hosts import Host, Hosts, pacemaker
 from quorate.hosts.facts import HostState, Request, SqlState
 from quorate.hosts.inspection import inspect_hosts
-from quorate.hosts.waiting import Patience, pause
-from quorate.progress import Say
+from quorate.hosts.waiting import Patience
+from quorate.node.shared.mariadb import CLIENT
+from quorate.progress import Say, without_repeats
 from quorate.services.database.mariadb import UNIT, VARIABLES
 from quorate.services.parts import Schema
 from quorate.steps.host.files import lacks_certificate
@@ -38,12 +37,6 @@ OTHER_PASSWORD = "has an account with a different password"  # noqa: S105
 POOL, MEMORY = "innodb_buffer_pool_size", "/proc/meminfo"
 LARGEST_SHARE = 0.8
 """The share of a host's memory that the buffer pool may have."""
-CLIENT = (
-    *("mariadb", "--no-defaults", "--skip-ssl", "--user=root"),
-    *("--socket=/run/mysqld/mysqld.sock", "--connect-timeout=5"),
-)
-"""The client, as root at the server's socket. Without TLS: since MariaDB 11.4 it would reject a certificate whose CA it
-doesn't know."""
 
 
 def password_hash(password: bytes) -> str:
@@ -77,52 +70,43 @@ async def wait_for_server(hosts: Hosts, candidates: Iterable[str], say: Say) -> 
     Raises:
         HostError: no server answers, and Pacemaker has started and stopped nothing for three minutes.
     """
-    error, announced, patience = "", False, Patience(SERVE_TIMEOUT)
-    try:
-        async with asyncio.timeout(SERVE_TIMEOUT) as limit:
-            while True:
-                asked = time.monotonic()
-                for name in candidates:
-                    host = await hosts.host(name)
-                    answer = await host.run(*CLIENT, "--execute=SELECT 1", check=False)
-                    if answer.status == 0:
-                        return host
-                    error = f"{name}: {answer.stderr.strip()}"
-                if not announced:
-                    say("waiting for the database")
-                    announced = True
-                patience.saw(await _resources(hosts, candidates))
-                limit.reschedule(patience.end)
-                await pause(asked, 0.5)
-    except TimeoutError:
-        raise HostError(
-            f"no SQL server answers after {SERVE_TIMEOUT:g} s ({error})",
-            where="the cluster",
-            todo="`quorate status` shows the reason.",
-        ) from None
+    error, say = "", without_repeats(say)
+    async for patience in Patience(SERVE_TIMEOUT):
+        for name in candidates:
+            host = await hosts.host(name)
+            answer = await host.run(*CLIENT, "--execute=SELECT 1", check=False)
+            if answer.status == 0:
+                return host
+            error = f"{name}: {answer.stderr.strip()}"
+        say("waiting for the database")
+        patience.saw(await _resources(hosts, candidates))
+    raise HostError(
+        f"no SQL server answers after {SERVE_TIMEOUT:g} s ({error})",
+        where="the cluster",
+        todo="`quorate status` shows the reason.",
+    )
 
 
 async def wait_for_joiners(hosts: Hosts, candidates: Iterable[str], say: Say) -> None:
-    """Waits while a server of a Galera cluster gets its data. A change of a table would make the transfer fail.
+    """Waits while a Galera node gets its data. A change of a table would make the transfer fail.
 
     Raises:
-        HostError: a server is still starting after an hour.
+        HostError: MariaDB is still starting after an hour.
     """
-    deadline, announced = time.monotonic() + TRANSFER_TIMEOUT, False
+    say = without_repeats(say)
     for name in candidates:
         host = await hosts.host(name)
-        while (await host.run("systemctl", "is-active", UNIT, check=False)).stdout.strip() == "activating":
-            if time.monotonic() > deadline:
-                raise HostError(
-                    f"MariaDB is still starting after {TRANSFER_TIMEOUT:g} s",
-                    where=name,
-                    means="No table was changed, because that would interrupt its state transfer.",
-                    todo="Run `quorate apply` again when `quorate status` shows all servers as healthy.",
-                )
-            if not announced:
-                say("waiting until all servers of the database have its data")
-                announced = True
-            await asyncio.sleep(1)
+        async for _ in Patience(TRANSFER_TIMEOUT, 1):
+            if (await host.run("systemctl", "is-active", UNIT, check=False)).stdout.strip() != "activating":
+                break
+            say("waiting until all Galera nodes have the data")
+        else:
+            raise HostError(
+                f"MariaDB is still starting after {TRANSFER_TIMEOUT:g} s",
+                where=name,
+                means="No table was changed, because that would interrupt its state transfer.",
+                todo="Run `quorate apply` again when `quorate status` shows all Galera nodes as Synced.",
+            )
 
 
 async def _resources(hosts: Hosts, names: Iterable[str]) -> frozenset[tuple[str, str, str]]:

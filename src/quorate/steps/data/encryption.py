@@ -12,10 +12,11 @@ from typing import ClassVar
 from quorate.hosts import Hosts
 from quorate.hosts.facts import Request
 from quorate.hosts.pacemaker import STATUS_AND_CIB
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
 from quorate.services.database.mariadb import UNIT
 from quorate.steps import marks
-from quorate.steps.data.databases import CLIENT, sql_state, sql_states, wait_for_server
+from quorate.steps.data.databases import sql_state, sql_states, wait_for_server
 from quorate.steps.host.files import CERTIFICATE_VARIABLE, lacks_certificate
 from quorate.steps.pacemaker.managed import Managed
 from quorate.steps.step import Phase, View

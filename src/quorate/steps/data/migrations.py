@@ -18,12 +18,12 @@ from quorate.hosts.facts import Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_host
 from quorate.node.inspection.sql import REVISIONS, UNFINISHED
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
 from quorate.services.blocks import node_programs
 from quorate.services.parts import Cell, Schema
 from quorate.steps import locks
 from quorate.steps.data.databases import (
-    CLIENT,
     create_database,
     sql_state,
     wait_for_joiners,
@@ -172,8 +172,7 @@ class Migrate:
 
     async def _query(self, server: Host, statement: str) -> list[list[str]]:
         """The rows of a query's result."""
-        form = ("--batch", "--skip-column-names")
-        answer = await server.run(*CLIENT, *form, f"--execute={statement}", self.schema.name)
+        answer = await server.run(*CLIENT, f"--execute={statement}", self.schema.name)
         return [line.split("\t") for line in answer.stdout.splitlines()]
 
     @property

@@ -11,9 +11,10 @@ from typing import ClassVar
 from quorate.design.model import Design
 from quorate.hosts import Hosts
 from quorate.hosts.facts import Request
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
 from quorate.services.parts import Schema
-from quorate.steps.data.databases import CLIENT, OTHER_PASSWORD, CreateSchemas, sql_state, wait_for_server
+from quorate.steps.data.databases import OTHER_PASSWORD, CreateSchemas, sql_state, wait_for_server
 from quorate.steps.pacemaker.managed import Managed, managed
 from quorate.steps.step import Phase, Step, View
 

@@ -1,6 +1,5 @@
 """The cluster itself: its daemons, and Pacemaker's configuration (the CIB)."""
 
-import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import ClassVar
@@ -153,24 +152,16 @@ class WaitForQuorum:
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Inspects the hosts until nothing is missing."""
-        missing: str | None = None
-        patience = Patience(FORM_TIMEOUT)
-        try:
-            async with asyncio.timeout(FORM_TIMEOUT) as limit:
-                while True:
-                    missing = self.differs(await _inspect(hosts, self.hosts))
-                    if missing is None:
-                        return
-                    patience.saw(missing)
-                    limit.reschedule(patience.end)
-                    await asyncio.sleep(0.5)
-        except TimeoutError:
-            raise HostError(
-                f"no progress for {FORM_TIMEOUT:g} s: {missing}",
-                where="the cluster",
-                todo="`journalctl -u corosync -u pacemaker` on the nodes shows the reason. "
-                "Check that UDP port 5405 is open on the ring networks.",
-            ) from None
+        async for patience in Patience(FORM_TIMEOUT):
+            if (missing := self.differs(await _inspect(hosts, self.hosts))) is None:
+                return
+            patience.saw(missing)
+        raise HostError(
+            f"no progress for {FORM_TIMEOUT:g} s: {missing}",
+            where="the cluster",
+            todo="`journalctl -u corosync -u pacemaker` on the nodes shows the reason. "
+            "Check that UDP port 5405 is open on the ring networks.",
+        )
 
 
 @dataclass(frozen=True)

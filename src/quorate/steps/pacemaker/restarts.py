@@ -7,7 +7,6 @@ single resources         not restarted, because that is an outage. `notices` has
                          Exception: one that doesn't listen at its address and port (`RestartUnreachable`)
 """
 
-import time
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import ClassVar
@@ -19,8 +18,8 @@ from quorate.hosts.facts import HostState, Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_host, inspect_hosts
 from quorate.hosts.ssh import Host
-from quorate.hosts.waiting import Patience, pause
-from quorate.progress import Say
+from quorate.hosts.waiting import Patience
+from quorate.progress import Say, without_repeats
 from quorate.services import front, identity
 from quorate.services.database import mariadb
 from quorate.services.parts import ServiceDesign
@@ -188,9 +187,8 @@ class RestartManaged:
             HostError: one doesn't get its data.
         """
         requests = {name: Request(galera=place) for name, place in self.managed.servers.items()}
-        patience, shown = Patience(DATA_TIMEOUT), ""
-        while True:
-            asked = time.monotonic()
+        say = without_repeats(say)
+        async for patience in Patience(DATA_TIMEOUT, 1):
             answers = (await inspect_hosts(hosts, requests)).values()
             whole = {
                 each.host for each in answers if isinstance(each, HostState) and each.galera and each.galera.healthy
@@ -198,15 +196,11 @@ class RestartManaged:
             if not (lacking := " and ".join(name for name in requests if name not in whole)):
                 return
             patience.saw(lacking)
-            if patience.is_over:
-                raise HostError(
-                    f"{self.managed.resource} has no current data on {lacking}, so no other instance was restarted",
-                    todo="`quorate status` shows the reason. Repeat the command afterwards.",
-                )
-            if lacking != shown:
-                say(f"waiting for current data on {lacking}")
-                shown = lacking
-            await pause(asked, 1.0)
+            say(f"waiting for current data on {lacking}")
+        raise HostError(
+            f"{self.managed.resource} has no current data on {lacking}, so no other instance was restarted",
+            todo="`quorate status` shows the reason. Repeat the command afterwards.",
+        )
 
     async def _active_on(self, hosts: Hosts, name: str) -> frozenset[str]:
         """The nodes on which it is active, according to one of them.

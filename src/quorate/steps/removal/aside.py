@@ -14,6 +14,7 @@ from quorate.hosts.facts import Request
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.node.galera import aside as galera_aside
 from quorate.node.inspection.sql import ASIDE
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
 from quorate.services.database import mariadb
 from quorate.steps.data import databases
@@ -86,10 +87,9 @@ async def look(hosts: Hosts, design: Design, names: tuple[str, ...]) -> list[Asi
 
 async def set_aside(server: Host, names: list[str]) -> None:
     """Marks databases of a service that has left."""
-    form = ("--batch", "--skip-column-names", "--execute=SHOW DATABASES")
-    existing = set((await server.run(*databases.CLIENT, *form)).stdout.split())
+    existing = set((await server.run(*CLIENT, "--execute=SHOW DATABASES")).stdout.split())
     marks = [f"ALTER DATABASE `{name}` COMMENT = '{ASIDE}';\n" for name in names if name in existing]
-    await server.run(*databases.CLIENT, input="".join(marks))
+    await server.run(*CLIENT, input="".join(marks))
 
 
 async def delete(hosts: Hosts, design: Design, found: list[Aside], say: Say) -> None:
@@ -102,7 +102,7 @@ async def delete(hosts: Hosts, design: Design, found: list[Aside], say: Say) -> 
         else:
             server = await databases.wait_for_server(hosts, design.services["database"].hosts, say)
             name = each.name.replace("`", "``")
-            await server.run(*databases.CLIENT, input=f"DROP DATABASE IF EXISTS `{name}`;\n")
+            await server.run(*CLIENT, input=f"DROP DATABASE IF EXISTS `{name}`;\n")
         say(f"deleted: {each}")
 
 

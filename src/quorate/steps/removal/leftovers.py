@@ -20,6 +20,7 @@ from quorate.hosts import Host, Hosts
 from quorate.hosts.facts import Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.node.inspection import disks as inspect_disks
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
 from quorate.services.blocks import fingerprints
 from quorate.services.compute import hypervisor
@@ -129,7 +130,7 @@ class RemoveAccounts:
         sql, users, domains = self._accounts(view)
         if sql:
             server = await databases.wait_for_server(hosts, self.servers, say)
-            await server.run(*databases.CLIENT, input="".join(f"DROP USER IF EXISTS '{name}'@'%';\n" for name in sql))
+            await server.run(*CLIENT, input="".join(f"DROP USER IF EXISTS '{name}'@'%';\n" for name in sql))
             await aside.set_aside(server, sql)
         if users or domains:
             request = {

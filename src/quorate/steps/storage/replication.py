@@ -6,7 +6,6 @@ last, and the cluster gets no configuration that uses the volume before that.
 """
 
 import asyncio
-import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import ClassVar
@@ -14,6 +13,7 @@ from typing import ClassVar
 from quorate.errors import HostError
 from quorate.hosts import CommandTimedOut, Host, Hosts
 from quorate.hosts.facts import DrbdState, Request
+from quorate.hosts.waiting import Patience
 from quorate.node.inspection import disks as inspect_disks
 from quorate.progress import Say
 from quorate.services.parts import Volume
@@ -209,12 +209,10 @@ async def replica(host: Host, volume: Volume) -> DrbdState | None:
 
 async def reaches(host: Host, volume: Volume, condition: Callable[[DrbdState | None], bool], timeout: float) -> bool:
     """Waits until DRBD's state on a host meets a condition. False: it doesn't within `timeout` seconds."""
-    deadline = time.monotonic() + timeout
-    while not condition(await replica(host, volume)):
-        if time.monotonic() > deadline:
-            return False
-        await asyncio.sleep(0.3)
-    return True
+    async for _ in Patience(timeout, 0.3):
+        if condition(await replica(host, volume)):
+            return True
+    return False
 
 
 async def connected(host: Host, volume: Volume) -> DrbdState:
@@ -241,15 +239,14 @@ async def connected(host: Host, volume: Volume) -> DrbdState:
 
 async def up_to_date(host: Host, volume: Volume, say: Say) -> None:
     """Waits until both sides are equal. After an interruption, DRBD may have to copy data first."""
-    try:
-        async with asyncio.timeout(SYNC_TIMEOUT):
-            shown = -10.0
-            while not ((side := await replica(host, volume)) and side.disk == side.peer_disk == "UpToDate"):
-                if side is None or side.connection in ("StandAlone", "WFConnection"):
-                    side = await connected(host, volume)
-                if side.percent is not None and side.percent >= shown + 10:
-                    shown = side.percent
-                    say(f"{volume.name}: {side.percent:.0f} % synchronised")
-                await asyncio.sleep(0.3)
-    except TimeoutError:
-        raise HostError(f"volume {volume.name} is still not in sync", where=host.name) from None
+    shown = -10.0
+    async for _ in Patience(SYNC_TIMEOUT, 0.3):
+        side = await replica(host, volume)
+        if side and side.disk == side.peer_disk == "UpToDate":
+            return
+        if side is None or side.connection in ("StandAlone", "WFConnection"):
+            side = await connected(host, volume)
+        if side.percent is not None and side.percent >= shown + 10:
+            shown = side.percent
+            say(f"{volume.name}: {side.percent:.0f} % synchronised")
+    raise HostError(f"volume {volume.name} is still not in sync", where=host.name)

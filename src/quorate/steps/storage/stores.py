@@ -9,6 +9,7 @@ from quorate.cluster.model import Cluster
 from quorate.errors import Refused
 from quorate.hosts import Hosts
 from quorate.hosts.facts import Request
+from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
 from quorate.services import block_storage, image
 from quorate.services.compute import hypervisor
@@ -90,7 +91,7 @@ class KeepStore:
         if not self.store.query:
             listed = await host.run("virsh", "--connect", "qemu:///system", "list", "--all", "--name")
         elif server := next(iter(sql_states(view)), None):
-            listed = await (await hosts.host(server)).run("mariadb", "-N", "-e", self.store.query)
+            listed = await (await hosts.host(server)).run(*CLIENT, f"--execute={self.store.query}")
         else:
             raise self._refusal(f"it may have {self.store.use}: {why_no_sql(view)}")
         if count := len(listed.stdout.split()):
