@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import time
 from collections import Counter
 from pathlib import Path
@@ -16,6 +17,12 @@ def record(kind, name, seconds):
     if file := os.environ.get(VARIABLE):
         with Path(file).open("a") as lines:
             lines.write(f"{kind}\t{name}\t{seconds:.1f}\n")
+
+
+def record_steps(command, progress):
+    """The phases that a command of Quorate has printed."""
+    for step, seconds in re.findall(r"^(\w.*): ([\d.]+) s$", progress, re.MULTILINE):
+        record("step", f"{command}: {step}", float(seconds))
 
 
 @contextlib.contextmanager

@@ -28,11 +28,12 @@ from tests import times
 
 from . import preloaded
 from .recording import Recording, keep_journals
+from .tutorial import FILE, Tutorial
 
 QUORATE = Path(sys.executable).parent / "quorate"
 EXAMPLES = Path(__file__).parents[2] / "examples"
 CLUSTER_FILE = EXAMPLES / "database.yaml"
-REFERENCE = (EXAMPLES / "cloud-ceph.yaml").read_text().replace("services:\n", "services:\n  key-manager:\n")
+REFERENCE = (EXAMPLES.parent / FILE).read_text().replace("services:\n", "services:\n  key-manager:\n")
 GALERA = """\
 cluster: office
 nodes: [ctl1, ctl2, ctl3]
@@ -46,8 +47,8 @@ ORDER = """
     interrupted_apply lab twin apply links slow_probe two_primaries power_loss must_fail production recover backup
     drills galera move_to_galera total_loss openstack planned_work wires converging volumes kernel_cloud
     stock_client takeover ceph_cloud key_manager ceph_cloud_faults ceph_cloud_programs ceph_restore
-    evacuation audit server_safety interrupted_work changes pinned_servers upgrade paths ceph_to_local_disks day_two
-    containers saved_lab
+    evacuation audit server_safety interrupted_work changes pinned_servers upgrade paths tutorial
+    ceph_to_local_disks day_two containers saved_lab
 """
 """Files with the same lab follow each other, and those that change it for good come last. Others run at the end."""
 
@@ -60,7 +61,7 @@ def _after_failure(item: pytest.Function) -> list[Path]:
     sites = {*_UP, *(each for each in (item.funcargs or {}).values() if isinstance(each, Site))}
     folders = [keep_journals(each) for each in sites]
     if os.environ.get("QUORATE_TEST_SAVED") and "reference" in item.fixturenames:  # the next test gets the saved one
-        _remove_labs()
+        remove_labs()
     return folders
 
 
@@ -90,8 +91,7 @@ class Site:
             done = subprocess.run(argv, capture_output=True, text=True, timeout=timeout, check=False)
         answer = "(JSON)" if "json" in words else done.stdout
         print(f"$ quorate {' '.join(words)}  [{done.returncode}]\n{answer}{done.stderr}")
-        for step, seconds in re.findall(r"^(\w.*): ([\d.]+) s$", done.stderr, re.MULTILINE):
-            times.record("step", f"{self.file.stem}: {words[0]}: {step}", float(seconds))
+        times.record_steps(f"{self.file.stem}: {words[0]}", done.stderr)
         if status is not None:
             assert done.returncode == status, done.stdout + done.stderr
         assert "Traceback" not in done.stderr
@@ -201,19 +201,19 @@ def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[..., S
     sites: dict[str, Site] = {}
     broken: set[str] = set()
 
-    def get(name: str, text: str, build: Callable[[Site], None]) -> Site:
+    def get(name: str, text: str, build: Callable[[Site], None], file: str = "") -> Site:
         if there := os.environ.get(f"QUORATE_TEST_{name.upper()}"):
             return Site(Path(there))
         assert name not in broken, "an earlier test has failed to build this lab"
         if sites.get(name) not in _UP:
-            sites[name] = _in_place_of_others(tmp_path_factory.mktemp(name) / f"{name}.yaml", text)
+            sites[name] = _in_place_of_others(tmp_path_factory.mktemp(name) / (file or f"{name}.yaml"), text)
             broken.add(name)
             build(sites[name])
             broken.remove(name)
         return sites[name]
 
     yield get
-    _remove_labs()
+    remove_labs()
 
 
 def _deploy(site: Site, *options: str) -> None:
@@ -234,12 +234,16 @@ def galera(shared: Callable[..., Site]) -> Site:
 
 @pytest.fixture
 def reference(shared: Callable[..., Site]) -> Site:
-    """The cloud after `quorate demo`, with its first server and a power cut."""
-    return shared("ceph", REFERENCE, _from_saved if os.environ.get("QUORATE_TEST_SAVED") else _demo)
+    """The cloud after the tutorial's `make cloud`, with its first server and a power cut."""
+    if os.environ.get("QUORATE_TEST_SAVED"):
+        return shared("ceph", REFERENCE, _from_saved)
+    return shared("ceph", REFERENCE, _as_a_user, FILE)
 
 
-def _demo(site: Site) -> None:
-    site.quorate("demo", timeout=2300)
+def _as_a_user(site: Site) -> None:
+    tutorial = Tutorial(site.file)
+    tutorial.check_out()
+    tutorial.follow("Build it")
 
 
 def _from_saved(site: Site) -> None:
@@ -250,7 +254,7 @@ def _from_saved(site: Site) -> None:
     name = saved_name(site.file.read_bytes())
     if site.quorate("lab", "restore", name, status=None).returncode:
         site.quorate("lab", "down")
-        _demo(site)
+        site.quorate("demo", timeout=2300)
     else:
         site.quorate("init")
         make_ready(site)
@@ -319,7 +323,7 @@ _UP: dict[Site, float] = {}
 """The running lab, with the time of its start."""
 
 
-def _remove_labs() -> None:
+def remove_labs() -> None:
     while _UP:
         site, began = _UP.popitem()
         site.quorate("lab", "down")
@@ -329,8 +333,9 @@ def _remove_labs() -> None:
 def _in_place_of_others(file: Path, example: str) -> Site:
     text = example.partition("objectives:")[0]
     of_servers = "}, servers: {downtime: 300s}}" if "evacuate: true" in text else "}}"
+    file.parent.mkdir(exist_ok=True)
     file.write_text(text + OBJECTIVES.replace("}}", of_servers))
-    _remove_labs()
+    remove_labs()
     _UP[Site(file)] = time.monotonic()
     return Site(file)
 
@@ -346,6 +351,6 @@ def lab(file: Path, example: Path, *options: str) -> Iterator[Site]:
         raise
     finally:
         if site in _UP:
-            _remove_labs()
+            remove_labs()
         elif Lab(site.state / "lab").exists():
             site.quorate("lab", "down")

@@ -22,6 +22,7 @@ from .conftest import Site, await_that
 from .test_ceph_cloud import changed, first
 from .test_kernel_cloud import _get, _written
 from .test_total_loss import openstack
+from .tutorial import Tutorial
 
 
 @pytest.fixture
@@ -75,9 +76,17 @@ def protection(cloud: Site) -> dict:
     return cloud.json("status", status=None)["protection"]
 
 
-@pytest.mark.parametrize(
-    "fault", ["power-loss", *(pytest.param(each, marks=pytest.mark.long) for each in ("node-freeze", "partition"))]
-)
+def test_a_server_survives_the_power_cut_of_its_node(cloud: Site) -> None:
+    cloud.on("ctl1", "crm_resource", "--cleanup")
+    guest = Guest(cloud)
+    Tutorial(cloud.file).follow("Run a drill")
+    compared = json.loads(max(cloud.state.glob("drills/*/report.json")).read_text())["prediction"]
+    assert compared["forecast"]["fenced"] == compared["seen"]["fenced"] == [guest.host]
+    guest.assert_has_left()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("fault", ["node-freeze", "partition"])
 def test_a_server_survives_its_node(cloud: Site, fault: str) -> None:
     cloud.on("ctl1", "crm_resource", "--cleanup")
     guest = Guest(cloud)

@@ -1,4 +1,4 @@
-"""A cluster of the previous release is taken over by `apply`, while its clients go on.
+"""A cluster of an earlier release is taken over by `apply`, while its clients go on.
 
 Long, because the old release builds a whole OpenStack core first. Needs the repository's history.
 """
@@ -12,14 +12,21 @@ from pathlib import Path
 
 import pytest
 
+from quorate.drill.server.first import HOST
 from quorate.lab import Lab
 
-from .conftest import EXAMPLES, QUORATE, Site, lab
+from .conftest import EXAMPLES, QUORATE, Site, lab, make_ready
+from .silence import answering, pinged
+from .test_ceph_cloud import first
+from .test_changes import announced, under_load
+from .test_evacuation import Guest
+from .test_total_loss import openstack
+from .test_upgrade import assert_no_write_is_lost
 from .writing import create_table, rows, writing
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
-RELEASED, WITH_GALERA = "e982210", "87c00af0"
+RELEASED, WITH_GALERA, WITH_CEPH = "e982210", "87c00af0", "47d1c271"
 NEW_UNITS = "quorate-"
 """`status` reports the units that an earlier release lacks."""
 REPOSITORY = Path(__file__).parents[2]
@@ -91,3 +98,36 @@ def test_a_galera_cluster_and_its_backups_are_taken_over(tmp_path: Path) -> None
         site.quorate("apply")
         site.quorate("restore", "--at", "latest", "--yes")
         assert site.sql("ctl2", "SELECT n FROM kept.row").split() == ["1", "2"]
+
+
+@pytest.fixture
+def released_cloud(shared, tmp_path: Path) -> Site:
+    """The reference cloud after `quorate demo` of its release, with Barbican; or $QUORATE_TEST_RELEASED."""
+    old = release(WITH_CEPH, tmp_path)
+    example = ["git", "show", f"{WITH_CEPH}:examples/cloud-ceph.yaml"]
+    text = subprocess.check_output(example, cwd=REPOSITORY, text=True)
+
+    def demo(site: Site) -> None:
+        subprocess.run([QUORATE, "demo", "--file", site.file], env=old, check=True)
+
+    return shared("released", text.replace("services:\n", "services:\n  key-manager:\n"), demo)
+
+
+def key_manager(cloud: Site, expression: str) -> str:
+    program = f"import openstack; print(openstack.connect().key_manager.{expression})"
+    return subprocess.check_output(cloud.python("-c", program), text=True).strip()
+
+
+def test_a_cloud_with_a_writing_server_is_taken_over_without_a_failed_request(released_cloud: Site) -> None:
+    cloud, guest = released_cloud, Guest(released_cloud)
+    secret = key_manager(cloud, "create_secret(payload='kept', payload_content_type='text/plain').secret_id")
+    cloud.quorate("init")
+    announced(cloud.quorate("plan", "--detailed-exitcode", status=3))
+    with pinged(cloud, guest.address, 5), answering(cloud, guest.address, 10), under_load(cloud):
+        cloud.quorate("apply", timeout=2400)
+    assert not cloud.json("plan")
+    make_ready(cloud)
+    assert key_manager(cloud, f"get_secret({secret!r}).payload") == "kept"
+    openstack(cloud, "server", "migrate", "--live-migration", "--wait", "first")
+    assert first(cloud)[HOST] == guest.other
+    assert_no_write_is_lost(guest)
