@@ -184,7 +184,7 @@ def _unmounted_store(cluster: Cluster, view: View) -> Iterator[Obstacle]:
         if host in mounted or host not in failed:
             continue
         if store.store.kind == "nfs":
-            what, at = store.store.options["export"], "Check that its server runs and exports it to "
+            what, at = store.store.options["export"], "Check that the NFS server runs and exports it to "
             yield _unmounted(host, what, f"{at}{host}", f"{mount}-clone")
         elif not mounted:
             todo = f"`journalctl -u pacemaker` and `dmesg` on {host} show the reason"

@@ -104,7 +104,7 @@ def of_actions(design: Design, state: State, actions: Sequence[Action]) -> Itera
         elif ending:
             yield Effect(service.name, Kind.STOP, seconds, f"{ending[-1].id} restarts")
         elif state.active[service.name] in stopping if service.servers else stopping:
-            yield Effect(service.name, Kind.SWITCH_OVER, RECONNECT, "clients reconnect to another server")
+            yield Effect(service.name, Kind.SWITCH_OVER, RECONNECT, "clients reconnect to another Galera node")
     removed = {each.resource for each in actions} - {each.primitive.id for each in design.resources}
     yield from (Effect(id_, Kind.STOP, UNKNOWN, "it isn't in the cluster file") for id_ in sorted(removed) if ends(id_))
 

@@ -91,7 +91,7 @@ def examine(service: ServiceDesign, state: State) -> Copies:
         raise _unneeded(service, "the cluster runs")
     if running := [name for name, server in servers.items() if server.state]:
         raise Refused(
-            f"MariaDB runs on {' and '.join(running)}, without a majority of the servers",
+            f"MariaDB runs on {' and '.join(running)}, without a majority of the Galera nodes",
             where=service.name,
             means="The position of its data is known only after a restart.",
             todo="Start the other nodes. If they are lost, run `systemctl stop mariadb` there. Pacemaker starts it "

@@ -11,7 +11,6 @@ from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.hosts.turns import in_turns
 from quorate.node.health import paths
-from quorate.node.health.checks import OK, Report
 from quorate.services.network import chassis, ovn
 
 ANSWER_LIMIT = 5.0
@@ -50,14 +49,13 @@ def _having(design: Design, unit: str, names: Collection[str]) -> list[str]:
 
 async def _tunnels(hosts: Hosts, design: Design, names: Collection[str]) -> list[str]:
     """By the test and the rules of the health monitor."""
+    found = {}
 
-    async def report(name: str) -> Report | None:
+    async def test(name: str) -> None:
         with contextlib.suppress(HostError, TimeoutError):
             async with asyncio.timeout(ANSWER_LIMIT):
-                value = await (await hosts.host(name)).python(node.program("health/ovn"), {})
-            return {"checks": {"tunnels": {"state": OK, "value": value}}, "servers": 0}
-        return None
+                found[name] = await (await hosts.host(name)).python(node.program("health/ovn"), {})
 
-    own = _having(design, chassis.CONTROLLER, names)
-    reports = {name: each for name, each in zip(own, await in_turns(hosts, own, report), strict=True) if each}
-    return [each.text for each in paths.tunnels(health.settings_of(design), reports) if each.is_fault] if own else []
+    await in_turns(hosts, _having(design, chassis.CONTROLLER, names), test)
+    conditions = paths.compare_tunnels(health.settings_of(design), found) if found else ()
+    return sorted(each.text for each in conditions if each.is_fault)

@@ -179,7 +179,7 @@ def _servers(design: Design, state: State) -> Iterator[str]:
         elif server.waits:
             yield f"MariaDB on {host} waits: {server.waits}."
         elif server.state == "Initialized":
-            yield f"MariaDB on {host} has lost the majority of the servers, and waits for the others."
+            yield f"MariaDB on {host} has lost the majority of the Galera nodes, and waits for the others."
         else:
             yield f"MariaDB on {host} is getting its data from another node{server.state and f' ({server.state})'}."
 
@@ -191,7 +191,7 @@ def _arbitrator(design: Design, state: State) -> Iterator[str]:
         return
     if state.nodes[host].reachable and galera_members.UNIT not in state.units_down.get(host, ()):
         yield (
-            f"The database's arbitrator on {host} isn't connected, so the failure of one server stops the other. "
+            f"The database's arbitrator on {host} isn't connected, so the loss of one Galera node stops the other. "
             f"`journalctl -u {galera_members.UNIT}` there shows why."
         )
 

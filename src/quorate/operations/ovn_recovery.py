@@ -38,7 +38,7 @@ class Copies:
     def choices(self) -> list[str]:
         """The hosts that can be chosen. Raises Refused if there is nothing to decide."""
         if not self.lost and not self.unsynchronised:
-            raise Refused("there is nothing to decide: a majority of OVN's servers has the data")
+            raise Refused("there is nothing to decide: a majority of OVN's database nodes has the data")
         return sorted({*filter(None, self.lost.values())} or self.unsynchronised or self.hosts)
 
     def consequences(self, node: str) -> Iterator[str]:
@@ -47,9 +47,9 @@ class Copies:
             raise Refused(f"{node} has no copy of OVN's data", where="--from", todo=f"Name {' or '.join(choices)}.")
         for database, host in self.lost.items():
             if host:
-                yield f"{database.name}: only {host} has a copy. It may lack changes that the lost servers had."
+                yield f"{database.name}: only {host} has a copy. It may lack changes that the lost copies had."
             else:
-                yield f"{database.name}: no server has a copy. It starts empty, which interrupts all traffic."
+                yield f"{database.name}: no host has a copy. It starts empty, which interrupts all traffic."
         yield "OVN then gets all networks, ports and routers from Neutron's database, so none is lost."
         yield "Until that is done, those that the copy lacks have no traffic."
 
@@ -95,7 +95,7 @@ async def keep(hosts: Hosts, design: Design, found: Copies, node: str, say: Say)
                 await _until_joined(hosts, database, found.hosts, first)
     except TimeoutError:
         raise HostError(
-            f"OVN's servers haven't all joined after {JOIN_LIMIT:g} s",
+            f"OVN's database nodes haven't all joined after {JOIN_LIMIT:g} s",
             where=node,
             todo="`quorate status` names those that wait. Afterwards, run the same command again.",
         ) from None

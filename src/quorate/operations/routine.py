@@ -120,11 +120,11 @@ async def move(hosts: Hosts, design: Design, service: ServiceDesign, to: str | N
 async def _move_writer(hosts: Hosts, design: Design, service: ServiceDesign, to: str | None) -> Work:
     """HAProxy keeps its Galera server until that stops."""
     if to:
-        raise InputError("with Galera, HAProxy chooses the next server", where="--to", todo="Leave the option out.")
+        raise InputError("with Galera, HAProxy chooses the next node", where="--to", todo="Leave the option out.")
     (step,) = await _restarts(hosts, design, service)
     active = await live.active_on(hosts, design, service.name)
     _require(f"{service.name} can't leave {active}", design, await live.read(hosts, design), active)
-    effect = Effect(service.name, Kind.SWITCH_OVER, RECONNECT, f"the server on {active} restarts")
+    effect = Effect(service.name, Kind.SWITCH_OVER, RECONNECT, f"MariaDB on {active} restarts")
     return Work(f"Move {service.name} away from {active}", [effect], lambda say: step.restart(hosts, [active], say))
 
 

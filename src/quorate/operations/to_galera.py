@@ -69,7 +69,7 @@ SPARE = 1.1
 """The free space that each host needs, as a multiple of the used space on the volume."""
 REQUEST = pacemaker.STATUS_AND_CIB | Request(files=frozenset({galera.POSITION, COPIED}))
 OUTAGE = (
-    "clients of the database are cut off once: from the end of the copy until the first new server has started. This "
+    "clients of the database are cut off once: from the end of the copy until the first Galera node has started. This "
     "doesn't take longer with more data"
 )
 
@@ -310,6 +310,6 @@ def obstacles(cluster: Cluster, view: View) -> Iterator[Obstacle]:
     elif volume and status and any(map(status.is_in_maintenance, status.members)):
         yield Obstacle(
             first,
-            "the database moves to other servers, but Pacemaker starts and stops nothing in maintenance",
+            "the database moves to other hosts, but Pacemaker starts and stops nothing in maintenance",
             "End the maintenance, which `quorate status` describes.",
         )

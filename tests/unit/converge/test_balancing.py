@@ -1,4 +1,4 @@
-"""How a running cluster of an earlier release changes to TLS between HAProxy and the API servers."""
+"""How a running cluster of an earlier release changes to TLS between HAProxy and its backends."""
 
 import asyncio
 import dataclasses
@@ -80,7 +80,7 @@ def test_an_earlier_release_gets_second_entries_until_its_servers_have_restarted
     assert allowed("ctl1", halfway) == {address for address in ALL if not address.startswith("10.20.0.11:")}
 
     restarted = view(transitional)
-    assert REQUIRE.differs(restarted) == "HAProxy on ctl1, ctl2, ctl3 still accepts servers as they were before"
+    assert "HAProxy on ctl1, ctl2, ctl3 still accepts backends" in REQUIRE.differs(restarted)
     assert FILES["ctl2"].wanted(restarted).decode() == FILES["ctl2"].content.decode()
     assert REQUIRE.differs(view(FINAL)) is None
 

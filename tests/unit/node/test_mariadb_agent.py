@@ -49,7 +49,7 @@ def test_a_server_that_hangs_fails_its_monitor_and_can_be_stopped(agent: Agent, 
     os.kill(pid, signal.SIGSTOP)
     monitored = agent("monitor")
     assert monitored.returncode == ERR_GENERIC
-    assert monitored.stderr == "ocf-exit-reason:the unit is active, but the server sends no greeting within 1 s\n"
+    assert monitored.stderr == "ocf-exit-reason:the unit is active, but MariaDB sends no greeting within 1 s\n"
     started = time.monotonic()
     assert agent("stop").returncode == SUCCESS
     assert time.monotonic() - started < 5

@@ -21,7 +21,7 @@ SOON = 1
 """Seconds to wait for a greeting before a start, in case the server runs already."""
 MONITOR_TIMEOUT = 15
 """Seconds. A monitor with a longer timeout waits longer for the greeting."""
-LATE = "the server sends no greeting within"
+LATE = "MariaDB sends no greeting within"
 GREETING, ERROR = 0x0A, 0xFF
 """The first byte of the first packet: protocol version 10, or an error."""
 TOO_MANY_CONNECTIONS = 1040
@@ -64,7 +64,7 @@ def monitor() -> int:
     if why.startswith(LATE) and (more := ocf.extra_time(UNIT.value, MONITOR_TIMEOUT)):
         why = silence(more)
     if why and not ocf.is_empty(UNIT.value) and ocf.unit_state(UNIT.value)[0] == "activating":
-        raise ocf.ActionFailed(f"the server is starting: {why}", ocf.DEGRADED)
+        raise ocf.ActionFailed(f"MariaDB is starting: {why}", ocf.DEGRADED)
     return ocf.judge_unit(UNIT.value, why) if why else ocf.SUCCESS
 
 
@@ -91,7 +91,7 @@ def silence(patience: int = 0) -> str:
     except BlockingIOError:
         return f"{LATE} {patience} s"
     except OSError as error:
-        return f"no server listens on {SOCKET.value} ({error.strerror})"
+        return f"nothing listens on {SOCKET.value} ({error.strerror})"
     finally:
         connection.close()
     # Three bytes of length, one of sequence, then the greeting, or an error with its number, low byte first.
@@ -100,7 +100,7 @@ def silence(patience: int = 0) -> str:
         return ""
     if kind == bytes([ERROR]) and int.from_bytes(packet[5:7], "little") == TOO_MANY_CONNECTIONS:
         return ""  # it works, and a restart would reduce no load
-    return f"the server sends an unexpected greeting: {packet!r}"
+    return f"MariaDB sends an unexpected greeting: {packet!r}"
 
 
 def main() -> None:

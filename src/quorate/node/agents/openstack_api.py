@@ -260,7 +260,7 @@ def connected(address: str, port: int, patience: int) -> _socket.socket:
         raise Silent(f"{address}:{port} doesn't accept the connection within {patience} s", late=True) from None
     except OSError as error:
         connection.close()
-        raise Silent(f"no server listens on {address}:{port} ({error.strerror})") from None
+        raise Silent(f"nothing listens on {address}:{port} ({error.strerror})") from None
     return connection
 
 

@@ -273,7 +273,7 @@ def broker(seconds: "int | None" = None) -> "tuple[str, str]":
     try:
         answer = ask("127.0.0.1", int(PORT.value), HEADER, 11, seconds)
     except ConnectionRefusedError:
-        return CLOSED, f"no server listens on 127.0.0.1:{PORT.value}"
+        return CLOSED, f"nothing listens on 127.0.0.1:{PORT.value}"
     except BlockingIOError:
         return SILENT, f"the broker sends no greeting within {seconds} s"
     except OSError as error:

@@ -112,7 +112,7 @@ def _of_server(database: str, host: str, server: Mapping[str, Any] | None) -> st
     """Why a server of OVN can't be used; empty if it can."""
     if not server:
         return f"{database} on {host} doesn't answer."
-    waits = "and waits for a majority of the servers with data"
+    waits = "and waits for a majority of the nodes with data"
     if server["Status"] == "joining cluster":
         return f"{database} on {host} has no data, {waits}. If two have lost theirs, run {RECOVER}."
     if server["Status"] != "cluster member" or server["Leader"] == "unknown":
@@ -129,7 +129,7 @@ def _programs(settings: Settings, reports: Reports) -> Iterator[Condition]:
             yield Condition("agent", unit.removesuffix(".service"), host, *(() if runs else (DEGRADED, text)))
     balancers = values(reports, "backends").values()
     for name in settings["backends"]:
-        text = f"HAProxy has no healthy server for {name}. `quorate logs haproxy` shows its checks."
+        text = f"HAProxy has no healthy backend for {name}. `quorate logs haproxy` shows its checks."
         yield Condition("api", name, "", *(() if any(each.get(name) for each in balancers) else (DOWN, text)))
 
 

@@ -4,7 +4,7 @@ Invariant: a fault is local only while another host reports that the same path w
 network or an upstream router is local to no host, and moves nothing.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from quorate.node.health.checks import LIMIT, LOST, OK, PENDING, Report, results, values
@@ -60,18 +60,29 @@ def stores(settings: Settings, reports: Reports) -> Iterator[Condition]:
 
 
 def tunnels(settings: Settings, reports: Reports) -> Iterator[Condition]:
-    """Both ends must report a session as down. Otherwise its peer is off, or doesn't monitor it yet."""
-    found, network = values(reports, "tunnels"), settings["tunnel_network"]
+    """The state of each host's tunnels."""
+    found = values(reports, "tunnels")
+    for host, each in results(reports, "tunnels").items():
+        if host not in found:
+            text = f"The tunnels of {host} are unknown, because Open vSwitch doesn't answer: {each['detail']}."
+            yield Condition("tunnels", settings["tunnel_network"], host, UNKNOWN, text)
+    yield from compare_tunnels(settings, found, [host for host in found if reports[host]["servers"]])
+
+
+def compare_tunnels(
+    settings: Settings, found: Mapping[str, Any], with_servers: Collection[str] = ()
+) -> Iterator[Condition]:
+    """Judges the results of `ovn.tunnels`, by host.
+
+    Both ends must report a session as down. Otherwise its peer is off, or doesn't monitor it yet.
+    """
+    network = settings["tunnel_network"]
     names = {settings["hosts"][host]["chassis"]: host for host in found}
     said = {host: {names[each] for each in own["down"] if each in names} for host, own in found.items()}
     down = {host: {peer for peer in peers if host in said[peer]} for host, peers in said.items()}
     working = {host for host, own in found.items() if own["up"] or (own["answered"] and len(down[host]) < 2)}
     has_pings = any(own["answered"] for own in found.values())
-    for host, each in results(reports, "tunnels").items():
-        if host not in found:
-            text = f"The tunnels of {host} are unknown, because Open vSwitch doesn't answer: {each['detail']}."
-            yield Condition("tunnels", network, host, UNKNOWN, text)
-            continue
+    for host in found:
         is_cut_off = host not in working
         if is_cut_off:
             lost = down[host] or {names[peer] for peer in found[host]["asked"] if peer in names}
@@ -87,7 +98,7 @@ def tunnels(settings: Settings, reports: Reports) -> Iterator[Condition]:
                 f"{host} has no working tunnel to {listed(sorted(lost))}, so servers may be cut off. "
                 f"Check its link to {network}, UDP port 6081, and `ovs-appctl bfd/show` there."
             )
-            state = DOWN if is_cut_off and reports[host]["servers"] else DEGRADED
+            state = DOWN if is_cut_off and host in with_servers else DEGRADED
             yield Condition("tunnels", network, host, state, text, is_cut_off and bool(lost & working))
 
 

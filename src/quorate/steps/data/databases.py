@@ -81,7 +81,7 @@ async def wait_for_server(hosts: Hosts, candidates: Iterable[str], say: Say) -> 
         say("waiting for the database")
         patience.saw(await _resources(hosts, candidates))
     raise HostError(
-        f"no SQL server answers after {SERVE_TIMEOUT:g} s ({error})",
+        f"MariaDB doesn't answer after {SERVE_TIMEOUT:g} s ({error})",
         where="the cluster",
         todo="`quorate status` shows the reason.",
     )

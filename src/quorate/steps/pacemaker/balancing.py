@@ -129,7 +129,7 @@ class RequireTlsOfServers:
     transition: Transition
     phase: ClassVar[Phase] = Phase.ENCRYPTION
     host: ClassVar[None] = None
-    title: ClassVar[str] = "require TLS between HAProxy and the API servers"
+    title: ClassVar[str] = "require TLS between HAProxy and its backends"
 
     def requests(self) -> Mapping[str, Request]:
         """The state of all servers, and HAProxy's files."""
@@ -138,7 +138,7 @@ class RequireTlsOfServers:
     def differs(self, view: View) -> str | None:
         """The hosts whose HAProxy accepts more than it needs."""
         hosts = self._due(view)
-        return f"HAProxy on {', '.join(hosts)} still accepts servers as they were before" if hosts else None
+        return f"HAProxy on {', '.join(hosts)} still accepts backends with their earlier settings" if hosts else None
 
     def _due(self, view: View) -> list[str]:
         return [host for host in self.transition.balancers if not self.transition.is_complete(host, view)]

@@ -47,8 +47,8 @@ def obstacles(cluster: Cluster, state: HostState, steps: Iterable[Step]) -> Iter
         if why := state.unreachable.get(server):
             yield Obstacle(
                 state.host,
-                f"it can't connect to {server} ({why}), the server in `{key}` of block-storage",
-                "Start this server and open its port for this host, or correct its address in the cluster file.",
+                f"it can't connect to {server} ({why}), the address in `{key}` of block-storage",
+                "Start this store and open its port for this host, or correct its address in the cluster file.",
             )
 
 

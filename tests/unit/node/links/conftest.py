@@ -42,7 +42,7 @@ connection = socket.socket()
 connection.settimeout(5)
 assert connection.connect_ex(("10.30.0.12", 9)) == errno.ECONNREFUSED
 """
-"""Fails unless the host answers: it refuses the connection, as no server listens on the port."""
+"""Fails unless the host answers: it refuses the connection, as nothing listens on the port."""
 
 Agent = Callable[..., subprocess.CompletedProcess[str]]
 
