@@ -17,7 +17,6 @@ from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import Write
 from quorate.drill.probes import rest
 from quorate.errors import HostError
-from quorate.hosts.waiting import Patience
 
 if TYPE_CHECKING:
     from quorate.drill.clients.probe import ProbeContext
@@ -80,6 +79,8 @@ class Compute:
 
     async def _aggregates(self) -> Mapping[int, str]:
         """The names of the drill's aggregates, by ID. Raises HostError."""
+        from quorate.hosts.waiting import Patience  # here, so that the probe's process starts quickly
+
         async for patience in Patience(READ_LIMIT, PAUSE):
             try:
                 async with rest.administrator(self._context) as (client, token):
