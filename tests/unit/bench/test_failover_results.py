@@ -1,4 +1,5 @@
 import dataclasses
+from pathlib import Path
 
 import pytest
 from bench.failover import plot, summary, table, trials
@@ -126,3 +127,16 @@ def test_every_field_of_a_trial_is_saved(tmp_path):
     results.save(tmp_path, trial().name, trial())
     (file,) = (tmp_path / "trials").iterdir()
     assert all(f'"{field.name}"' in file.read_text() for field in dataclasses.fields(Trial))
+
+
+def test_the_plot_of_the_manual_has_the_trials_of_its_tables() -> None:
+    docs, dots = Path(__file__).parents[3] / "docs", plot.published()
+    assert (docs / "outages.svg").read_bytes() == plot.draw_dots(dots), "plot.py has the command to run"
+    lines = (docs / "comparison.md").read_text().replace("`", "").splitlines()
+    rows = [cells for line in lines if len(cells := line.strip("| ").split(" | ")) > 6 and cells[2].isdecimal()]
+    times: dict[tuple[str, str], list[str]] = {}
+    for dot in sorted(dots, key=lambda each: each.seconds.value):
+        times.setdefault((dot.fault, dot.row), []).append(str(dot.seconds))
+    assert {(fault, row): (int(count), least, most) for fault, row, count, least, _, most, *_ in rows} == {
+        key: (len(own), own[0], own[-1]) for key, own in times.items()
+    }
