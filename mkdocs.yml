@@ -11,30 +11,34 @@ validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn
 nav:
   - Overview: index.md
   - Tutorial: [first-cloud.md, real-hosts.md]
-  - Tasks:
-      - troubleshooting.md
+  - Watch:
       - status.md
-      - audit.md
+      - troubleshooting.md
       - monitoring.md
       - alerts.md
+      - audit.md
+  - Configure:
       - change.md
-      - endpoints.md
       - fencing.md
+      - endpoints.md
       - compute-nodes.md
-      - evacuation.md
-      - dead-paths.md
-      - interrupted-work.md
       - external-networks.md
-      - load-balancers.md
       - ceph.md
+      - load-balancers.md
       - encrypted-volumes.md
       - settings.md
       - secrets.md
-      - backup.md
+  - Maintain:
       - maintenance.md
+      - backup.md
       - move-data.md
+  - Recover:
       - repair.md
       - recover.md
+      - evacuation.md
+      - dead-paths.md
+      - interrupted-work.md
+  - Test:
       - check.md
       - drills.md
       - verify.md
