@@ -53,12 +53,11 @@ class Handler(BaseHTTPRequestHandler):
         self.server.roles.add(self.path.rpartition("/")[2])
         self.answer(204)
 
-    def do_HEAD(self) -> None:
-        self.answer(204 if self.path.rpartition("/")[2] in self.server.roles else 404)
-
     def do_DELETE(self) -> None:
-        self.server.roles.remove(self.path.rpartition("/")[2])
-        self.answer(204)
+        role = self.path.rpartition("/")[2]
+        status = 204 if role in self.server.roles else 404
+        self.server.roles.discard(role)
+        self.answer(status)
 
     def answer(self, status: int, body: object = None) -> None:
         self.send_response(status)
@@ -86,7 +85,7 @@ def keystone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Keysto
 
 
 def test_a_role_that_an_account_does_not_need_is_revoked(keystone: Keystone) -> None:
-    identity = Identity()
+    identity = Identity(patience=0, timeout=30)
     wanted = {"name": "glance", "password": "secret", "roles": ["service"], "revoked": ["admin"]}
     wanted |= {"domain": "", "user_roles": []}
     roles = {"admin": "of-admin", "service": "of-service"}
@@ -96,7 +95,7 @@ def test_a_role_that_an_account_does_not_need_is_revoked(keystone: Keystone) -> 
 
 
 def test_a_domain_is_created_once_and_disabled_when_its_service_has_left(keystone: Keystone) -> None:
-    identity = Identity()
+    identity = Identity(patience=0, timeout=30)
     heat = {"name": "heat_domain_admin", "password": "secret", "roles": ["admin"], "revoked": []}
     heat |= {"domain": "heat", "user_roles": ["heat_stack_user"]}
     request: dict[str, object] = {"region": "RegionOne", "services": [], "accounts": [heat]}

@@ -1,5 +1,6 @@
 """Tests of accounts, with servers that send the recorded answers of Keystone 27 and RabbitMQ 4.0.5."""
 
+import io
 import json
 import os
 import pwd
@@ -25,6 +26,7 @@ from quorate.node.inspection import logins
 from quorate.node.shared import owner
 from quorate.node.tasks import catalogue
 
+SERVICES = {"identity": owner.IDENTITY, "messaging": owner.MESSAGING}
 PASSWORD = "the right one"
 START = (
     b"\x00\n\x00\n\x00\t\x00\x00\x00\x22\x0ccapabilitiesF\x00\x00\x00\x0d\x0bbasic.nackt\x01"
@@ -42,7 +44,7 @@ USER = pwd.getpwuid(os.geteuid()).pw_name
 def tls(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> ssl.SSLContext:
     """The servers of these tests run as their user, and have the same certificate."""
     authority = issue(tmp_path / "tls", "identity")
-    for name, service in logins.SERVICES.items():
+    for name, service in SERVICES.items():
         monkeypatch.setattr(service, "user", USER)
         monkeypatch.setattr(service, "authority", str(authority))
         monkeypatch.setattr(service, "settings", str(tmp_path / name))
@@ -51,7 +53,7 @@ def tls(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> ssl.SSLContext:
 
 def configure(service: str, place: tuple[str, int]) -> None:
     """Writes the address into the configuration of a service."""
-    found = logins.SERVICES[service]
+    found = SERVICES[service]
     Path(found.settings).write_text(f"[x]\nother = 1\n{found.option} = {place[0]}:{place[1]},a.pem,a.pem\n")
 
 
@@ -107,8 +109,8 @@ def keystone(status: bytes) -> Callable[[socket.socket], None]:
 
     def answer(connection: socket.socket) -> None:
         with connection.makefile("rb") as stream:
-            assert stream.readline() == b"POST /v3/auth/tokens HTTP/1.0\r\n"
-            headers = dict(line.decode().strip().split(": ") for line in iter(stream.readline, b"\r\n"))
+            assert stream.readline() == b"POST /v3/auth/tokens HTTP/1.1\r\n"
+            headers = dict(line.decode().removesuffix("\r\n").split(": ") for line in iter(stream.readline, b"\r\n"))
             body = json.loads(stream.read(int(headers["Content-Length"])))
             assert "scope" not in body["auth"], "a scope would need a role"
             user = body["auth"]["identity"]["password"]["user"]
@@ -206,7 +208,7 @@ with socket.create_server(("127.0.0.1", 0)) as listener:
 @pytest.fixture
 def stranger(monkeypatch: pytest.MonkeyPatch) -> Iterator[subprocess.Popen[str]]:
     """Another user's program at the ports of the services. It prints the port, and the bytes that each client sends."""
-    for service in logins.SERVICES.values():
+    for service in SERVICES.values():
         monkeypatch.setattr(service, "user", "root")
     other = {"user": "nobody"} if os.geteuid() == 0 else {}
     argv = ["/usr/bin/env", "python3", "-I", "-c", LISTEN]
@@ -215,18 +217,21 @@ def stranger(monkeypatch: pytest.MonkeyPatch) -> Iterator[subprocess.Popen[str]]
         process.kill()
 
 
-def test_another_user_at_the_port_of_a_service_gets_no_password(stranger: subprocess.Popen[str]) -> None:
+def test_another_user_at_the_port_of_a_service_gets_no_password(
+    stranger: subprocess.Popen[str], monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert stranger.stdout
     port = int(stranger.stdout.readline())
     name = "nobody" if os.geteuid() == 0 else USER
     found = {}
-    for service in logins.SERVICES:
+    for service in SERVICES:
         configure(service, ("127.0.0.1", port))
         found[service, "admin"] = logins.accepts({"service": service, "name": "admin", "password": PASSWORD})
         assert stranger.stdout.readline() == "0\n", "nothing was sent"
     assert set(found.values()) == {name}
-    with pytest.raises(catalogue.Failed, match=f"port belongs to a program of the user {name}"):
-        catalogue.Identity().log_in(PASSWORD, patience=5)
+    monkeypatch.setattr(sys, "stdin", io.StringIO(json.dumps({"password": PASSWORD, "patience": 5})))
+    catalogue.main()
+    assert f"port belongs to a program of the user {name}" in json.loads(capsys.readouterr().out)["error"]
     assert stranger.stdout.readline() == "0\n"
 
     cluster = load(b"cluster: lab\nnodes: [a, b, c]\nservices: {database: , messaging: , identity: }\n", "lab.yaml")

@@ -146,7 +146,7 @@ class Run:
         if not has_address(self._settings["address"]):
             raise Moved
         service, root = PLACES.get(kind, NEUTRON)
-        self._cloud.deadline = time.monotonic() + (0 if method == "POST" else PATIENCE)
+        self._cloud.deadline = time.monotonic() + PATIENCE
         try:
             return self._cloud.ask(service, method, f"{root}/{kind}s{rest}", body)[1]
         except Rejected as error:

@@ -20,6 +20,7 @@ import struct
 import sys
 
 from quorate.node.shared import owner
+from quorate.node.shared.errors import Failed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -27,8 +28,8 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import Any
 
 
-SERVICES = {"identity": owner.IDENTITY, "messaging": owner.MESSAGING}
 TIMEOUT = 5.0  # a service that is still starting may accept the connection and send no answer
+UNAUTHORIZED = 401
 
 HEADER = b"AMQP\0\0\x09\x01"
 START, START_OK, TUNE, CLOSE = (10, 10), (10, 11), (10, 30), (10, 50)
@@ -54,21 +55,19 @@ def accepts(account: Mapping[str, Any]) -> bool | str | None:
         return log_in(account)
     except owner.Stranger as stranger:
         return str(stranger)
-    except (OSError, ValueError, struct.error):
+    except (Failed, OSError, ValueError, struct.error):
         return None
 
 
 def identity(account: Mapping[str, Any]) -> bool | None:
-    """Requests a token without a scope, which needs no role. `http.client` would take longer to load than the rest."""
-    domain = {"name": account["domain"]} if account.get("domain") else {"id": "default"}
-    user = {"name": account["name"], "domain": domain, "password": account["password"]}
-    body = json.dumps({"auth": {"identity": {"methods": ["password"], "password": {"user": user}}}}).encode()
-    head = f"POST /v3/auth/tokens HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n"
-    with SERVICES["identity"].connect(TIMEOUT) as connection, connection.makefile("rb") as answer:
-        connection.sendall(head.encode() + body)
-        status = int(answer.readline()[9:12])  # after `HTTP/1.1 `
-        answer.read()
-    return {201: True, 401: False}.get(status)
+    """Requests a token without a scope, which needs no role."""
+    from quorate.node.shared import cloud  # here, because `http.client` takes longer to load than the rest
+
+    try:
+        cloud.LocalIdentity(0, TIMEOUT).log_in(account["password"], account["name"], "", account.get("domain", ""))
+    except cloud.Rejected as error:
+        return False if error.status == UNAUTHORIZED else None
+    return True
 
 
 def messaging(account: Mapping[str, Any]) -> bool | None:
@@ -78,7 +77,7 @@ def messaging(account: Mapping[str, Any]) -> bool | None:
     capabilities = text("capabilities", 1) + b"F" + struct.pack(">L", len(capability)) + capability
     properties = struct.pack(">L", len(capabilities)) + capabilities
     log_in = properties + text("PLAIN", 1) + text(f"\0{account['name']}\0{account['password']}", 4) + text("en_US", 1)
-    with SERVICES["messaging"].connect(TIMEOUT) as connection, connection.makefile("rb") as answer:
+    with owner.MESSAGING.connect(TIMEOUT) as connection, connection.makefile("rb") as answer:
         connection.sendall(HEADER)
         if method(frame(answer))[0] != START:
             return None

@@ -1,4 +1,8 @@
-"""A client of OpenStack's APIs, at the address of all clients."""
+"""The nodes' client of OpenStack's APIs.
+
+It has one rule for a request without success. While its patience lasts, it repeats a request that has reached no
+service. After an unclear answer it repeats only an idempotent one: the service may have done the first.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +11,9 @@ import json
 import ssl
 import time
 
+from quorate.node.shared import owner
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.waiting import polls
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -16,9 +22,14 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 
 VERSIONS = {"compute": "2.53"}
 """The first in which a service has an ID that is unique in all cells."""
-BUSY = (429, 502, 503, 504)
-"""HTTP statuses of a service that is still starting, or overloaded."""
-TIMEOUT = 60.0  # for one request
+NOT_SENT, NO_ANSWER = -1, 0
+"""Stand for an HTTP status."""
+NOT_DONE = (NOT_SENT, 429, 503)
+"""A service that is still starting, or overloaded."""
+UNCLEAR = (NO_ANSWER, 502, 504)
+TOKENS = "/v3/auth/tokens"
+TIMEOUT, PAUSE = 60.0, 0.5
+"""Seconds for one request, and until it is repeated."""
 
 
 class Rejected(Failed):
@@ -29,22 +40,27 @@ class Rejected(Failed):
         self.status = status
 
 
-class Cloud:
-    """The APIs. The request has their URLs by name, the path of their `authority`, and seconds of `patience`."""
+class Client:
+    """Sends requests, and repeats them until its `deadline`. Subclasses know the way to the services."""
 
-    def __init__(self, request: Mapping[str, Any]) -> None:
-        self.urls = request
-        self.deadline = time.monotonic() + request["patience"]
-        self.trusted = ssl.create_default_context(cafile=request["authority"])
+    def __init__(self, patience: float) -> None:
+        self.deadline = time.monotonic() + patience
         self.token = ""
 
-    def log_in(self, password: str, name: str = "admin", project: str = "admin") -> None:
-        """Gets a token for a user of the default domain."""
-        domain = {"id": "default"}
-        user = {"name": name, "domain": domain, "password": password}
-        scope = {"project": {"name": project, "domain": domain}}
-        body = {"auth": {"identity": {"methods": ["password"], "password": {"user": user}}, "scope": scope}}
-        self.token = self.ask("identity", "POST", "/v3/auth/tokens", body)[0]["X-Subject-Token"]
+    def connect(self, service: str) -> http.client.HTTPConnection:
+        """An established connection, for one request: uWSGI closes it after its answer, without announcing that."""
+        raise NotImplementedError
+
+    def log_in(self, password: str, name: str = "admin", project: str = "admin", domain: str = "") -> None:
+        """Gets a token. The default domain has the project, and the user unless `domain` names another.
+
+        Without a project the token has no scope, and the user needs no role.
+        """
+        default = {"id": "default"}
+        user = {"name": name, "domain": {"name": domain} if domain else default, "password": password}
+        scope = {"scope": {"project": {"name": project, "domain": default}}} if project else {}
+        body = {"auth": {"identity": {"methods": ["password"], "password": {"user": user}}, **scope}}
+        self.token = self.ask("identity", "POST", TOKENS, body)[0]["X-Subject-Token"]
 
     def ask(
         self, service: str, method: str, path: str, body: object = None, version: str = ""
@@ -54,27 +70,62 @@ class Cloud:
         if version := version or VERSIONS.get(service, ""):
             headers["OpenStack-API-Version"] = f"{service} {version}"
         content = None if body is None else json.dumps(body).encode()
-        address = self.urls[service].removeprefix("https://")
-        while True:
-            connection = http.client.HTTPSConnection(address, timeout=TIMEOUT, context=self.trusted)
+        request, is_read = f"{method} {path.partition('?')[0]}", method in ("GET", "HEAD") or path == TOKENS
+        for _ in polls(self.deadline - time.monotonic(), PAUSE):
+            status = NOT_SENT
             try:
-                connection.request(method, path, content, headers)
-                answer = connection.getresponse()
-                status, text = answer.status, answer.read()
+                connection, status = self.connect(service), NO_ANSWER
+                try:
+                    connection.request(method, path, content, headers)
+                    answer = connection.getresponse()
+                    status, text = answer.status, answer.read()
+                finally:
+                    connection.close()
             except (OSError, http.client.HTTPException) as error:
-                status, why = 0, str(error) or type(error).__name__
+                why = str(error) or type(error).__name__
             else:
                 if status < http.client.MULTIPLE_CHOICES:
                     return answer.headers, json.loads(text) if text else None
                 why = f"HTTP status {status} {reason(text)}".strip()
-            finally:
-                connection.close()
-            is_failed_read = (method, status) == ("GET", http.client.INTERNAL_SERVER_ERROR)  # as without a database
-            if status and status not in BUSY and not is_failed_read:
-                raise Rejected(f"{service} refuses {method} {path.partition('?')[0]}: {why}", status)
-            if time.monotonic() > self.deadline:
-                raise Failed(f"{service} doesn't answer: {why}")
-            time.sleep(1)
+            is_failed_read = is_read and status == http.client.INTERNAL_SERVER_ERROR  # as without a database
+            if status not in (*NOT_DONE, *UNCLEAR) and not is_failed_read:
+                raise Rejected(f"{service} refuses {request}: {why}", status)
+            if status in UNCLEAR and not is_read and method not in ("PUT", "DELETE"):
+                raise Failed(f"{service} doesn't answer: {why}. {request} may have been done, so it isn't repeated")
+        raise Failed(f"{service} doesn't answer: {why}")
+
+
+class Cloud(Client):
+    """The APIs, at the address of all clients.
+
+    The request has their URLs by name, the path of their `authority`, and seconds of `patience`.
+    """
+
+    def __init__(self, request: Mapping[str, Any]) -> None:
+        super().__init__(request["patience"])
+        self.urls = request
+        self.trusted = ssl.create_default_context(cafile=request["authority"])
+
+    def connect(self, service: str) -> http.client.HTTPConnection:
+        """A connection to the front."""
+        address = self.urls[service].removeprefix("https://")
+        connection = http.client.HTTPSConnection(address, timeout=TIMEOUT, context=self.trusted)
+        connection.connect()
+        return connection
+
+
+class LocalIdentity(Client):
+    """Identity on this node. If another user's program has its port, requests raise `owner.Stranger`."""
+
+    def __init__(self, patience: float, timeout: float) -> None:
+        super().__init__(patience)
+        self._timeout = timeout
+
+    def connect(self, service: str) -> http.client.HTTPConnection:
+        """A verified connection."""
+        connection = http.client.HTTPConnection("localhost")
+        connection.sock = owner.IDENTITY.connect(self._timeout)
+        return connection
 
 
 def reason(text: bytes) -> str:

@@ -18,13 +18,13 @@ Answer: done, a list of changes; after a failure also error, a sentence. Neither
 
 from __future__ import annotations
 
-import http.client
 import json
 import sys
-import time
 import urllib.parse
+from http import HTTPStatus
 
 from quorate.node.shared import owner
+from quorate.node.shared.cloud import LocalIdentity, Rejected
 from quorate.node.shared.errors import Failed
 
 TYPE_CHECKING = False
@@ -38,78 +38,32 @@ ROOT = "/v3"
 TIMEOUT = 30.0  # for one request
 
 
-class Identity:
-    """The API, with the user `admin`."""
-
-    def __init__(self) -> None:
-        self.connection = http.client.HTTPConnection("localhost")
-        """Gets a new socket for each request."""
-        self.token = ""
-
-    def log_in(self, password: str, patience: float) -> None:
-        """Gets a token. Retries for `patience` seconds until the service answers."""
-        user = {"name": "admin", "domain": {"id": DOMAIN}, "password": password}
-        scope = {"project": {"name": "admin", "domain": {"id": DOMAIN}}}
-        body = {"auth": {"identity": {"methods": ["password"], "password": {"user": user}}, "scope": scope}}
-        deadline = time.monotonic() + patience
-        while True:
-            try:
-                status, headers, _ = self.ask("POST", "/auth/tokens", body)
-                why = f"HTTP status {status}"
-            except (OSError, http.client.HTTPException) as error:
-                status, why = 0, str(error) or type(error).__name__
-            if status == http.client.CREATED:
-                self.token = headers["X-Subject-Token"]
-                return
-            if status == http.client.UNAUTHORIZED:
-                raise Failed("Identity rejects the password of its user admin")
-            if time.monotonic() > deadline:
-                raise Failed(f"can't get a token from Identity: {why}")
-            time.sleep(0.5)
-
-    def ask(self, method: str, path: str, body: object = None) -> tuple[int, http.client.HTTPMessage, Any]:
-        """Sends one request. Returns the status, headers and JSON content of the answer."""
-        headers = {"Content-Type": "application/json", "Accept": "application/json"}
-        if self.token:
-            headers["X-Auth-Token"] = self.token
-        content = None if body is None else json.dumps(body)
-        try:
-            self.connection.sock = owner.IDENTITY.connect(TIMEOUT)
-            self.connection.request(method, ROOT + path, content, headers)
-            answer = self.connection.getresponse()
-            text = answer.read()
-        except owner.Stranger as stranger:
-            what = f"Identity's port belongs to a program of the user {stranger}, so it gets no password"
-            raise Failed(what) from None
-        finally:
-            self.connection.close()  # uWSGI closes the connection after its answer, without announcing it
-        return answer.status, answer.headers, json.loads(text) if text.startswith(b"{") else None
+class Identity(LocalIdentity):
+    """The API, by paths below its root."""
 
     def get(self, path: str) -> Any:
         """Reads a resource or a list."""
         return self.change("GET", path)
 
     def change(self, method: str, path: str, body: object = None) -> Any:
-        """Sends a request and returns the JSON content of the answer. Raises `Failed` for an error status."""
-        status, _, answer = self.ask(method, path, body)
-        if status >= http.client.MULTIPLE_CHOICES:
-            why = answer.get("error", {}).get("message", "") if answer else ""
-            raise Failed(f"{method} {path}: HTTP status {status} {why}".strip())
-        return answer
+        """Sends a request and returns the JSON content of the answer. Raises `Failed`."""
+        return self.ask("identity", method, ROOT + path, body)[1]
 
 
 def main() -> None:
     """Reads the request and carries it out."""
     request = json.load(sys.stdin)
     done: list[str] = []
+    answer: dict[str, object] = {"done": done}
     try:
-        identity = Identity()
-        identity.log_in(request["password"], request["patience"])
+        identity = Identity(request["patience"], TIMEOUT)
+        identity.log_in(request["password"])
         register(identity, request, done)
-    except (Failed, OSError, http.client.HTTPException) as error:
-        print(json.dumps({"error": str(error) or type(error).__name__, "done": done}))
-    else:
-        print(json.dumps({"done": done}))
+    except owner.Stranger as stranger:
+        answer["error"] = f"Identity's port belongs to a program of the user {stranger}, so it gets no password"
+    except Failed as error:
+        answer["error"] = str(error)
+    print(json.dumps(answer))
 
 
 def register(identity: Identity, request: Mapping[str, Any], done: list[str]) -> None:
@@ -207,9 +161,11 @@ def account(
     for role in wanted["roles"]:
         identity.change("PUT", f"{place}/users/{user}/roles/{roles[role]}")
     for role in wanted["revoked"]:
-        path = f"{place}/users/{user}/roles/{roles[role]}"
-        if identity.ask("HEAD", path)[0] != http.client.NOT_FOUND:  # an interrupted run may have revoked it
-            identity.change("DELETE", path)
+        try:
+            identity.change("DELETE", f"{place}/users/{user}/roles/{roles[role]}")
+        except Rejected as error:
+            if error.status != HTTPStatus.NOT_FOUND:  # an interrupted run may have revoked it
+                raise
     done.append(f"account {wanted['name']}")
 
 
