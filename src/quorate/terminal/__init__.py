@@ -23,6 +23,11 @@ def one_line(text: str) -> str:
     return text.replace("\n", "\\n")
 
 
+def in_xml(text: str) -> str:
+    """Replaces characters that XML 1.0 doesn't allow."""
+    return re.sub(r"[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]", "\ufffd", text)
+
+
 def out(*values: object, sep: str = " ", end: str = "\n") -> None:
     """Prints a result."""
     print(printable(sep.join(map(str, values))), end=end, flush=True)

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from lxml import etree
 
-from quorate.drill.report.junit import in_xml
+from quorate.terminal import in_xml
 
 
 class Outcome(enum.StrEnum):

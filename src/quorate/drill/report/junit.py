@@ -3,7 +3,6 @@
 The attributes are those that Jenkins and GitLab read.
 """
 
-import re
 from collections.abc import Sequence
 from datetime import UTC, datetime
 
@@ -11,8 +10,8 @@ from lxml import etree
 
 from quorate.drill.report.model import Report, Result, Service
 from quorate.drill.report.wording import active_nodes, downtime, failed, latencies
+from quorate.terminal import in_xml
 
-_NOT_IN_XML = re.compile(r"[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 _ELEMENTS = {Result.BROKEN: "failure", Result.REFUSED: "skipped", Result.STOPPED: "error"}
 
 
@@ -74,8 +73,3 @@ def _ledger(part: Service) -> str:
     if not part.writes:
         return ""
     return f"failed {failed([part])}; lost {part.lost}; duplicated {part.duplicated}; out of order {part.disordered}; "
-
-
-def in_xml(text: str) -> str:
-    """Replaces characters that XML 1.0 doesn't allow."""
-    return _NOT_IN_XML.sub("\ufffd", text)
