@@ -7,8 +7,8 @@ Projects go last, and stay while they have anything. So the next run finds the r
 from collections.abc import Container
 from dataclasses import dataclass
 
-from quorate.drill.probes.rest import Failed
-from quorate.drill.server.cloud import Cloud, Object
+from quorate.openstack_api import Failed
+from quorate.openstack_api.client import Cloud, Object
 from quorate.verify.configuration import PREFIX
 
 OWNERS = (
@@ -59,14 +59,13 @@ OF_IDENTITY = tuple(
 )
 
 
-async def delete(cloud: Cloud, services: Container[str]) -> list[str]:
+async def delete(cloud: Cloud) -> list[str]:
     """Deletes all objects of runs. Returns a sentence for each that remains. Raises Failed, HostError."""
-    listed = (await cloud.ask("identity", "GET", "/v3/projects", 200))["projects"]
-    projects = {each["id"] for each in listed if is_ours(each, ())}
+    projects = {each["id"] for each in await cloud.listed("identity", "/v3/projects", "project") if is_ours(each, ())}
     remaining: list[str] = []
     for kinds in (KINDS, OF_IDENTITY):
         for kind in kinds:
-            if kind.service in services:
+            if kind.service in cloud.urls:
                 remaining += await _delete_all(cloud, kind, projects)
         if remaining:
             break
@@ -80,9 +79,8 @@ def is_ours(found: Object, projects: Container[str]) -> bool:
 
 async def _delete_all(cloud: Cloud, kind: Kind, projects: Container[str]) -> list[str]:
     headers = CINDER if kind.service == "block-storage" else {}
-    listed = (await cloud.ask(kind.service, "GET", kind.path + kind.query, 200, headers=headers))[f"{kind.name}s"]
     remaining = []
-    for found in listed:
+    for found in await cloud.listed(kind.service, kind.path + kind.query, kind.name, headers=headers):
         if is_ours(found, projects):
             title = f"{kind.name.replace('_', ' ')} {found.get('name') or found['id']}"
             try:
@@ -98,7 +96,7 @@ async def _delete(cloud: Cloud, kind: Kind, found: Object) -> None:
     path = f"{kind.path}/{found['id']}"
     match kind.name:
         case "router":
-            for port in (await cloud.ask("network", "GET", f"/v2.0/ports?device_id={found['id']}", 200))["ports"]:
+            for port in await cloud.listed("network", f"/v2.0/ports?device_id={found['id']}", "port"):
                 if "router_interface" in port["device_owner"]:
                     wanted = {"port_id": port["id"]}
                     await cloud.once("network", "PUT", f"{path}/remove_router_interface", 200, 404, json=wanted)

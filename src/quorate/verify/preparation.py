@@ -1,13 +1,12 @@
 """Creates the images and flavors for the tests, and asks the cloud for its features."""
 
 import math
-from collections.abc import Container
 from urllib.parse import quote
 
-from quorate.drill.server import first
-from quorate.drill.server.cloud import Cloud, Object
-from quorate.drill.server.first import Outside, System
 from quorate.errors import InputError
+from quorate.openstack_api import objects
+from quorate.openstack_api.client import Cloud, Object
+from quorate.openstack_api.objects import Outside, System
 from quorate.verify.configuration import PREFIX, Facts
 
 SMALLEST_MEMORY = 512
@@ -17,12 +16,11 @@ AUTO_ALLOCATION = "auto-allocated-topology"
 VERSIONED = ("compute", "placement", "block-storage")
 
 
-async def prepare(cloud: Cloud, services: Container[str], image: System | str | None, outside: Outside | None) -> Facts:
+async def prepare(cloud: Cloud, image: System | str | None, outside: Outside | None) -> Facts:
     """Prepares the cloud.
 
     Args:
         cloud: the cloud.
-        services: the names of its services.
         image: a system to upload, or the name or ID of a public image; None if no test needs one.
         outside: a network for floating IPs, created if the cloud has none.
 
@@ -30,18 +28,17 @@ async def prepare(cloud: Cloud, services: Container[str], image: System | str | 
         InputError: there is no such image.
         Failed: a service rejected a request, or had trouble for too long.
     """
-    facts = Facts()
+    facts, services = Facts(), cloud.urls
     for service, path in EXTENSIONS.items():
         if service in services:
-            listed = await cloud.ask(service, "GET", path, 200)
-            facts.extensions[service] = sorted(each["alias"] for each in listed["extensions"])
+            facts.extensions[service] = sorted(each["alias"] for each in await cloud.listed(service, path, "extension"))
     for service in filter(services.__contains__, VERSIONED):
         newest = (await cloud.ask(service, "GET", "/", 200, 300))["versions"][-1]
         facts.microversions[service] = (newest["min_version"], newest.get("max_version") or newest["version"])
     if "network" in services:
         await _for_networks(cloud, outside, facts)
     if "block-storage" in services:
-        pools = (await cloud.ask("block-storage", "GET", "/v3/scheduler-stats/get_pools?detail=true", 200))["pools"]
+        pools = await cloud.listed("block-storage", "/v3/scheduler-stats/get_pools?detail=true", "pool")
         facts.pool = pools[0]["capabilities"] if pools else {}
     if image is not None:
         await _for_servers(cloud, image, facts)
@@ -49,7 +46,8 @@ async def prepare(cloud: Cloud, services: Container[str], image: System | str | 
 
 
 async def _for_networks(cloud: Cloud, outside: Outside | None, facts: Facts) -> None:
-    if external := await (first.external_network(cloud, outside) if outside else first.find_external_network(cloud)):
+    external = await (objects.external_network(cloud, outside) if outside else objects.find_external_network(cloud))
+    if external:
         facts.external_network, facts.external_name = external["id"], external["name"]
     # Automatic allocation works only after an operator has chosen a default network and a default subnet pool.
     defaults = [
@@ -62,15 +60,14 @@ async def _for_networks(cloud: Cloud, outside: Outside | None, facts: Facts) -> 
 async def _for_servers(cloud: Cloud, image: System | str, facts: Facts) -> None:
     if isinstance(image, System):
         data, memory = image.disk.read_bytes(), image.memory
-        facts.images = tuple([await first.ensure_image(cloud, f"{PREFIX}-{n}", "raw", data) for n in (1, 2)])
+        facts.images = tuple([await objects.ensure_image(cloud, f"{PREFIX}-{n}", "raw", data) for n in (1, 2)])
     else:
         found = await _public_image(cloud, image)
         facts.images, memory = (found["id"],), found["min_ram"] or SMALLEST_MEMORY
         facts.volume_size = max(found["min_disk"], math.ceil((found["virtual_size"] or found["size"]) / (1 << 30)))
     for number, ram in enumerate((memory, memory + 64), 1):
-        wanted = {"name": f"{PREFIX}-{number}", "ram": ram, "vcpus": 1, "disk": facts.volume_size}
-        facts.flavors += ((await cloud.ensure("compute", "/v2.1/flavors", "flavor", wanted, like=("name",)))["id"],)
-    listed = (await cloud.ask("compute", "GET", "/v2.1/os-services?binary=nova-compute", 200))["services"]
+        facts.flavors += (await objects.ensure_flavor(cloud, f"{PREFIX}-{number}", ram, facts.volume_size),)
+    listed = await cloud.listed("compute", "/v2.1/os-services?binary=nova-compute", "service")
     facts.hypervisors = sum((each["state"], each["status"]) == ("up", "enabled") for each in listed)
 
 

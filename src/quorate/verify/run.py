@@ -5,19 +5,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from quorate.drill.server import cloud, in_lab
-from quorate.drill.server.first import System
 from quorate.errors import LabError, Refused
 from quorate.lab import guest
 from quorate.live import read, unmet
+from quorate.openstack_api.client import connected
+from quorate.openstack_api.objects import System, outside
 from quorate.progress import Progress
 from quorate.services.identity import ADMIN_SECRET
 from quorate.site import Site
 from quorate.verify import configuration, leftovers, preparation
 from quorate.verify.results import Outcome, Result
 from quorate.verify.running import CONFIGURATION, Workers
-
-APIS = (*in_lab.APIS, "placement")
 
 
 @dataclass
@@ -36,20 +34,19 @@ class Run:
         """Prepares the cloud, runs the tests, and cleans up, also after an interruption. Raises QuorateError."""
         site = self.site
         await _require_ready(site)
-        apis = {name: site.design.services[name] for name in APIS if name in site.design.services}
-        password, authority = site.secrets.read(ADMIN_SECRET).decode(), site.authority.ca
+        password = site.secrets.read(ADMIN_SECRET).decode()
         settings = self.workers.folder / CONFIGURATION
-        async with cloud.connected(apis, password, authority, self.shown, "The run isn't complete.") as connected:
+        with connected(site, self.shown, "The run isn't complete.") as cloud:
             try:
-                with connected.phase("Prepare the cloud"):
-                    facts = await preparation.prepare(connected, apis, image, in_lab.outside(site))
+                with cloud.phase("Prepare the cloud"):
+                    facts = await preparation.prepare(cloud, image, outside(site))
                 folder, public_ca = self.workers.folder, self.workers.authority
                 settings.write_text(configuration.text(site.cluster, facts, password, public_ca, folder))
                 await self._run(tests, workers)
             finally:
                 settings.unlink()
-                with connected.phase("Clean up"):
-                    self.remaining = await leftovers.delete(connected, apis)
+                with cloud.phase("Clean up"):
+                    self.remaining = await leftovers.delete(cloud)
 
     async def _run(self, tests: Sequence[str], workers: int) -> None:
         total, self.has_begun = len(tests) + len(self.results), True

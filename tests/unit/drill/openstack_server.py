@@ -120,10 +120,10 @@ class Handler(BaseHTTPRequestHandler):
         self.connection.shutdown(socket.SHUT_RDWR)
 
     def _answer(self, status: int, content: Any) -> None:
-        data = content if isinstance(content, bytes) else json.dumps(content).encode()
         self.send_response(status)
         if self.path == "/v3/auth/tokens" and status == 201:
-            self.send_header("X-Subject-Token", content["id"])
+            self.send_header("X-Subject-Token", content.pop("id"))
+        data = content if isinstance(content, bytes) else json.dumps(content).encode()
         for name, value in self._headers:
             self.send_header(name, value)
         self.send_header("Content-Length", str(0 if status == 204 else len(data)))
@@ -141,7 +141,7 @@ class Handler(BaseHTTPRequestHandler):
                 return 401, {}
             token = uuid.uuid4().hex
             cloud.tokens.add(token)
-            return 201, {"id": token}
+            return 201, {"id": token, "token": {"expires_at": "2999-01-01T00:00:00Z"}}
         if self.headers.get("X-Auth-Token") not in cloud.tokens:
             return 401, {}
         routes: list[tuple[str, Callable[[re.Match[str], bytes], Answer]]] = [

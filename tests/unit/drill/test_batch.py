@@ -7,7 +7,8 @@ from ipaddress import IPv4Address
 import pytest
 
 from quorate.design.model import ServiceDesign
-from quorate.drill.server import batch, cloud
+from quorate.drill.server import batch
+from quorate.openstack_api.client import Cloud
 from quorate.progress import Silent
 
 from .cloud_server import CloudHandler, Objects
@@ -63,11 +64,10 @@ def test_unclear_ends_and_leftovers_are_problems(tmp_path, monkeypatch, ends, pr
     services = {name: ServiceDesign(name, IPv4Address("127.0.0.1"), server.port, (), (), "", None) for name in names}
 
     async def run():
-        async with cloud.connected(services, PASSWORD, authority, Silent()) as connected:
-            servers = batch.Batch(connected, len(ends), with_volumes=True)
-            await servers.prepare()
-            await servers.request()
-            return await servers.await_builds() + await servers.delete()
+        servers = batch.Batch(Cloud(services, PASSWORD, authority, Silent()), len(ends), with_volumes=True)
+        await servers.prepare()
+        await servers.request()
+        return await servers.await_builds() + await servers.delete()
 
     try:
         found = asyncio.run(run())

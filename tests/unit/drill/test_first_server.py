@@ -7,15 +7,18 @@ from collections.abc import Callable, Iterator
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from ipaddress import IPv4Address, IPv4Interface
 from pathlib import Path
+from types import SimpleNamespace
 from typing import ClassVar
 
 import pytest
 
 from quorate.design.model import ServiceDesign
-from quorate.drill.server import cloud, first
-from quorate.drill.server.cloud import Cloud
-from quorate.drill.server.first import FirstServer, Outside, System
+from quorate.drill.server import first
+from quorate.drill.server.first import FirstServer
 from quorate.errors import HostError
+from quorate.openstack_api import Failed, client
+from quorate.openstack_api.client import Cloud
+from quorate.openstack_api.objects import Outside, System
 from quorate.progress import Silent
 
 from .cloud_server import ADDRESS, CloudHandler, Objects
@@ -73,7 +76,7 @@ def server(certificates: tuple[Path, Path], objects: Objects) -> Iterator[Server
 def create(
     server: Server, certificates: tuple[Path, Path], tmp_path: Path, users_see: None, monkeypatch: pytest.MonkeyPatch
 ) -> Callable[[], FirstServer]:
-    monkeypatch.setattr(cloud, "PAUSE", 0.01)
+    monkeypatch.setattr(client, "PAUSE", 0.01)
     (tmp_path / "disk").write_bytes(b"disk")
     system = System(tmp_path / "disk", 128)
     services = {
@@ -81,11 +84,17 @@ def create(
         for name in SERVICES
     }
 
-    async def run() -> FirstServer:
-        async with cloud.connected(services, PASSWORD, certificates[0], Silent()) as connected:
-            return await first.create(connected, system, OUTSIDE, with_volume=True)
+    site = SimpleNamespace(
+        design=SimpleNamespace(services=services),
+        secrets=SimpleNamespace(read=lambda _: PASSWORD.encode()),
+        authority=SimpleNamespace(ca=certificates[0]),
+    )
 
-    return lambda: asyncio.run(run())
+    def run() -> FirstServer:
+        with client.connected(site, Silent(), "") as cloud:
+            return asyncio.run(first.create(cloud, system, OUTSIDE, with_volume=True))
+
+    return run
 
 
 def counted(server: Server, objects: Objects) -> Counter[str]:
@@ -177,7 +186,7 @@ def test_a_volume_of_an_interrupted_build_does_not_block_the_next_run(
     create: Callable[[], FirstServer], objects: Objects, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     made = create()
-    monkeypatch.setattr(cloud, "STALL_TIMEOUT", 1.0)
+    monkeypatch.setattr(client, "STALL_TIMEOUT", 1.0)
     (volume,) = objects.by_kind["volume"].values()
     volume["status"] = "attaching"
     assert create() == made
@@ -192,5 +201,5 @@ def test_a_wrong_password_is_not_tried_for_long(
         connected = Cloud({"identity": identity}, "another", certificates[0], Silent())
         await connected.ask("identity", "GET", "/v3/groups", 200)
 
-    with pytest.raises(cloud.Failed, match="401"):
+    with pytest.raises(Failed, match="401"):
         asyncio.run(ask())

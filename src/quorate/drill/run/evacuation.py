@@ -9,16 +9,17 @@ from quorate.drill.audit import fencing
 from quorate.drill.faults import Fencing
 from quorate.drill.faults.targets import SERVER, Target
 from quorate.drill.prediction.forecast import Fate, Forecast, Snapshot, predict
-from quorate.drill.probes.rest import ADMIN, Failed
 from quorate.drill.run.lasting import Steady
-from quorate.drill.server.cloud import Cloud
 from quorate.drill.server.first import HOST, ROW
 from quorate.drill.spec import Drill
 from quorate.errors import Refused
 from quorate.hosts.waiting import until
 from quorate.live import State, protection
+from quorate.openstack_api import Failed
+from quorate.openstack_api.client import Cloud
 from quorate.progress import Progress
 from quorate.services import compute
+from quorate.services.identity import ADMIN_SECRET
 
 POWER_OFF = 5.0
 """Seconds in which a node loses its power after the request."""
@@ -94,7 +95,7 @@ async def _host(drill: Drill, progress: Progress, patience: float) -> str:
     """The server's node in Nova, as soon as it is a new one. Otherwise the known one."""
     assert drill.server
     server, host = drill.server, drill.server.host
-    cloud = Cloud(drill.design.services, drill.secret(ADMIN), drill.authority, progress)
+    cloud = Cloud(drill.design.services, drill.secret(ADMIN_SECRET), drill.authority, progress)
 
     async def has_moved() -> bool:
         nonlocal host
@@ -102,8 +103,5 @@ async def _host(drill: Drill, progress: Progress, patience: float) -> str:
             host = (await cloud.once(compute.NAME, "GET", f"/v2.1/servers/{server.id}", 200))["server"][HOST]
         return host != server.host
 
-    try:
-        await (until(has_moved, patience, every=5) if patience else has_moved())
-    finally:
-        await cloud.close()
+    await (until(has_moved, patience, every=5) if patience else has_moved())
     return host

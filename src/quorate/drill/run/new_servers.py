@@ -7,12 +7,13 @@ import json
 from collections.abc import AsyncIterator
 from pathlib import Path
 
-from quorate.drill.probes.rest import ADMIN, Failed
 from quorate.drill.server.batch import INTERVAL, Batch
-from quorate.drill.server.cloud import Cloud
 from quorate.drill.spec import Drill
 from quorate.errors import HostError
+from quorate.openstack_api import Failed
+from quorate.openstack_api.client import Cloud
 from quorate.progress import Progress
+from quorate.services.identity import ADMIN_SECRET
 
 RECORD = "servers.json"
 
@@ -62,7 +63,7 @@ async def prepared(drill: Drill, folder: Path, progress: Progress) -> AsyncItera
     if not drill.servers or drill.server is None:
         yield NewServers()
         return
-    cloud = Cloud(drill.design.services, drill.secret(ADMIN), drill.authority, progress)
+    cloud = Cloud(drill.design.services, drill.secret(ADMIN_SECRET), drill.authority, progress)
     steps = _Requested(cloud, Batch(cloud, drill.servers, with_volumes=drill.server.has_volume))
     try:
         with cloud.phase(f"Preparing {drill.servers} new servers"):
@@ -76,4 +77,3 @@ async def prepared(drill: Drill, folder: Path, progress: Progress) -> AsyncItera
             steps.requests.cancel()
         results = [dataclasses.asdict(each) for each in steps.batch.requested]
         (folder / RECORD).write_text(json.dumps(results, indent=2) + "\n")
-        await cloud.close()

@@ -11,11 +11,12 @@ from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from quorate.drill.probes.rest import Failed
 from quorate.drill.server import first
-from quorate.drill.server.cloud import Cloud, Object
 from quorate.errors import HostError
 from quorate.hosts.waiting import until
+from quorate.openstack_api import Failed
+from quorate.openstack_api.client import Cloud, Object
+from quorate.openstack_api.objects import ensure_flavor, ensure_image
 
 NAME = "quorate-drill"
 """The name of their image and flavor, and the start of their own names."""
@@ -73,10 +74,9 @@ class Batch:
         if network is None:
             raise HostError("the network of the first server is missing", todo="`quorate demo` creates it again.")
         await self._delete()
-        flavor = {"name": NAME, "ram": 64, "vcpus": 1, "disk": 0}
         self._wanted = {
-            "imageRef": await first.ensure_image(cloud, NAME, "raw", bytes(1 << 20)),
-            "flavorRef": (await cloud.ensure("compute", "/v2.1/flavors", "flavor", flavor, like=("name",)))["id"],
+            "imageRef": await ensure_image(cloud, NAME, "raw", bytes(1 << 20)),
+            "flavorRef": await ensure_flavor(cloud, NAME, 64),
             "networks": [{"uuid": network["id"]}],
         }
         unlimited = {"quota_set": {"instances": -1, "cores": -1}}
@@ -166,19 +166,15 @@ class Batch:
         return await until(are_gone, LIMIT, every=LOOK_EVERY)
 
     async def _servers(self, detail: str = "") -> list[Object]:
-        return list(await self._list("compute", f"/v2.1/servers{detail}?name=^{NAME}-", "servers"))
+        return await self._cloud.listed("compute", f"/v2.1/servers{detail}?name=^{NAME}-", "server")
 
     async def _resources(self) -> set[str]:
         """All ports, volumes and allocations, in words."""
-        found = {f"the port {each['id']}" for each in await self._list("network", "/v2.0/ports?fields=id", "ports")}
+        listed = self._cloud.listed
+        found = {f"the port {each['id']}" for each in await listed("network", "/v2.0/ports?fields=id", "port")}
         if self._with_volumes:
-            found |= {
-                f"the volume {each['id']}" for each in await self._list("block-storage", "/v3/volumes", "volumes")
-            }
-        for host in await self._list("placement", "/resource_providers", "resource_providers"):
-            servers = await self._list("placement", f"/resource_providers/{host['uuid']}/allocations", "allocations")
+            found |= {f"the volume {each['id']}" for each in await listed("block-storage", "/v3/volumes", "volume")}
+        for host in await listed("placement", "/resource_providers", "resource_provider"):
+            servers = await listed("placement", f"/resource_providers/{host['uuid']}/allocations", "allocation")
             found |= {f"the allocation of {server} on {host['name']}" for server in servers}
         return found
-
-    async def _list(self, service: str, path: str, key: str) -> list[Object]:
-        return list((await self._cloud.ask(service, "GET", path, 200))[key])

@@ -8,53 +8,30 @@ import asyncio
 import contextlib
 import time
 from dataclasses import dataclass
-from ipaddress import IPv4Interface
-from pathlib import Path
 from typing import Any
 
 import httpx
 
-from quorate.drill.probes.rest import Failed
-from quorate.drill.server.cloud import CONFLICT, STALL_TIMEOUT, Cloud, Object
 from quorate.errors import HostError
 from quorate.hosts.waiting import Patience
+from quorate.openstack_api import Failed
+from quorate.openstack_api.client import STALL_TIMEOUT, Cloud, Object
+from quorate.openstack_api.objects import Outside, System, ensure_flavor, ensure_image, external_network, of_neutron
 
 NAME = "first"
 """The name of the server, and of everything that only it uses."""
 ROW = "first-server"
 """Its name in verdicts."""
-EXTERNAL = "internet"
 SUBNET = "192.168.0.0/24"
 PORT = 80
 BUILDS = 3
 """Attempts to build the server. In a new cloud that is still busy, a build can fail."""
 STATES = ("status", "OS-EXT-STS:task_state")
 HOST = "OS-EXT-SRV-ATTR:host"
-OCTETS = {"Content-Type": "application/octet-stream"}
 ANSWER_TIMEOUT = 5.0
 CONSOLE_LINES = 15
 CONSOLE_EVERY = 20.0
 """Seconds between two requests for the console, while the server doesn't answer."""
-
-
-@dataclass(frozen=True)
-class System:
-    """What the server starts from."""
-
-    disk: Path
-    """A raw image."""
-    memory: int
-    """MiB."""
-
-
-@dataclass(frozen=True)
-class Outside:
-    """The network from which users reach the server."""
-
-    physical_network: str
-    """A provider network of the cluster file."""
-    gateway: IPv4Interface
-    """The gateway's address. Floating IPs are in the same network."""
 
 
 @dataclass(frozen=True)
@@ -78,7 +55,7 @@ async def create(cloud: Cloud, system: System, outside: Outside, *, with_volume:
     """
     with cloud.phase("Image and flavor of the first server"):
         image = await ensure_image(cloud, NAME, "raw", system.disk.read_bytes())
-        flavor = await _flavor(cloud, system)
+        flavor = await ensure_flavor(cloud, NAME, system.memory)
     with cloud.phase("Its networks and addresses"):
         port, address = await _network(cloud, outside)
     volume = None
@@ -93,38 +70,14 @@ async def create(cloud: Cloud, system: System, outside: Outside, *, with_volume:
     return FirstServer(id_, address, str(server.get(HOST, "")), with_volume)
 
 
-async def ensure_image(cloud: Cloud, name: str, format_: str, data: bytes) -> str:
-    """An image with this data. Returns its ID."""
-    wanted = {"name": name, "disk_format": format_, "container_format": "bare", "visibility": "public"}
-    while True:
-        found = await cloud.ensure("image", f"/v2/images?name={name}", "image", wanted, like=("name",))
-        path = f"/v2/images/{found['id']}"
-        if found["status"] == "active":
-            return str(found["id"])
-        if found["status"] == "queued":
-            try:
-                await cloud.ask("image", "PUT", f"{path}/file", 204, headers=OCTETS, content=data)
-                cloud.say(f"{len(data) / 1e6:.1f} MB of data")
-            except Failed as failed:
-                if failed.status != CONFLICT:  # an earlier attempt had no clear answer, and has sent data
-                    raise
-        else:  # an interrupted upload, which can't continue
-            await cloud.ask("image", "DELETE", path, 204, 404)
-
-
-async def _flavor(cloud: Cloud, system: System) -> str:
-    wanted = {"name": NAME, "ram": system.memory, "vcpus": 1, "disk": 0}
-    return str((await cloud.ensure("compute", "/v2.1/flavors", "flavor", wanted, like=("name",)))["id"])
-
-
 async def _network(cloud: Cloud, outside: Outside) -> tuple[str, str]:
     """The server's port with its floating IP. Returns the port's ID and the IP."""
     external = await external_network(cloud, outside)
-    network = await _neutron(cloud, "network", {"name": NAME})
+    network = await of_neutron(cloud, "network", {"name": NAME})
     subnet = {"name": NAME, "network_id": network["id"], "ip_version": 4, "cidr": SUBNET}
-    subnet = await _neutron(cloud, "subnet", subnet, "network_id")
+    subnet = await of_neutron(cloud, "subnet", subnet, "network_id")
     gateway = {"external_gateway_info": {"network_id": external["id"]}}
-    router = await _neutron(cloud, "router", {"name": NAME, **gateway})
+    router = await of_neutron(cloud, "router", {"name": NAME, **gateway})
     path = f"/v2.0/ports?device_id={router['id']}&network_id={network['id']}"
     if not await cloud.find("network", path, "port"):
         interface = {"subnet_id": subnet["id"]}
@@ -136,57 +89,20 @@ async def _network(cloud: Cloud, outside: Outside) -> tuple[str, str]:
                 raise
     group = await _security_group(cloud)
     port = {"name": NAME, "network_id": network["id"], "security_groups": [group]}
-    port = await _neutron(cloud, "port", port)
+    port = await of_neutron(cloud, "port", port)
     floating = {"floating_network_id": external["id"], "port_id": port["id"]}
-    floating = await _neutron(cloud, "floatingip", floating, "port_id")
+    floating = await of_neutron(cloud, "floatingip", floating, "port_id")
     return str(port["id"]), str(floating["floating_ip_address"])
-
-
-async def find_external_network(cloud: Cloud) -> Object | None:
-    """An external network of the cloud."""
-    return await cloud.find("network", "/v2.0/networks?router:external=true", "network")
-
-
-async def external_network(cloud: Cloud, outside: Outside) -> Object:
-    """The external network of the cloud, which other servers can use, too."""
-    network = await find_external_network(cloud)
-    network = network or await _neutron(
-        cloud,
-        "network",
-        {
-            "name": EXTERNAL,
-            "router:external": True,
-            "provider:network_type": "flat",
-            "provider:physical_network": outside.physical_network,
-        },
-    )
-    subnet = {
-        "name": EXTERNAL,
-        "network_id": network["id"],
-        "ip_version": 4,
-        "cidr": str(outside.gateway.network),
-        "gateway_ip": str(outside.gateway.ip),
-        "enable_dhcp": False,
-    }
-    await _neutron(cloud, "subnet", subnet, "network_id")
-    return network
 
 
 async def _security_group(cloud: Cloud) -> str:
     """A group that lets ping and the server's port through."""
-    group = await _neutron(cloud, "security_group", {"name": NAME})
+    group = await of_neutron(cloud, "security_group", {"name": NAME})
     own = {"security_group_id": group["id"], "direction": "ingress", "ethertype": "IPv4"}
-    await _neutron(cloud, "security_group_rule", {**own, "protocol": "icmp"}, "security_group_id", "protocol")
+    await of_neutron(cloud, "security_group_rule", {**own, "protocol": "icmp"}, "security_group_id", "protocol")
     tcp = {**own, "protocol": "tcp", "port_range_min": PORT, "port_range_max": PORT}
-    await _neutron(cloud, "security_group_rule", tcp, "security_group_id", "protocol")
+    await of_neutron(cloud, "security_group_rule", tcp, "security_group_id", "protocol")
     return str(group["id"])
-
-
-async def _neutron(cloud: Cloud, kind: str, wanted: Object, *like: str) -> Object:
-    """An object of Neutron. Without `like` it is found by its name."""
-    like = like or ("name",)
-    query = "&".join(f"{name}={wanted[name]}" for name in like)
-    return await cloud.ensure("network", f"/v2.0/{kind.replace('_', '-')}s?{query}", kind, wanted, like=like)
 
 
 async def _volume(cloud: Cloud) -> str:

@@ -5,15 +5,14 @@ import dataclasses
 import json
 from pathlib import Path
 
-from quorate.drill.server import cloud, first
-from quorate.drill.server.first import FirstServer, Outside, System
+from quorate.drill.server import first
+from quorate.drill.server.first import FirstServer
 from quorate.errors import InputError
 from quorate.lab import guest
+from quorate.openstack_api.client import connected
+from quorate.openstack_api.objects import System, outside
 from quorate.progress import Progress
-from quorate.services.identity import ADMIN_SECRET
 from quorate.site import Site
-
-APIS = ("identity", "image", "compute", "network", "block-storage")
 
 
 def prepare(site: Site, shown: Progress) -> System:
@@ -21,42 +20,6 @@ def prepare(site: Site, shown: Progress) -> System:
 
     That may be downloaded, so call this before `Site.enter`. Raises InputError, LabError.
     """
-    _provider_network(site)
-    with shown.phase("System of the first server"):
-        files = guest.build()
-    return System(files.disk, guest.MEMORY)
-
-
-def create(site: Site, system: System, shown: Progress) -> FirstServer:
-    """Creates the server, or what is missing of it. Call it in the lab's network. Raises QuorateError."""
-    network, block_storage = _outside(site, _provider_network(site)), site.cluster.services.block_storage
-    with_volume = bool(block_storage and block_storage.store)
-
-    async def run() -> FirstServer:
-        apis = {each: site.design.services[each] for each in APIS if each in site.design.services}
-        password = site.secrets.read(ADMIN_SECRET).decode()
-        async with cloud.connected(apis, password, site.authority.ca, shown) as connected:
-            return await first.create(connected, system, network, with_volume=with_volume)
-
-    server = asyncio.run(run())
-    _file(site).write_text(json.dumps(dataclasses.asdict(server)))
-    return server
-
-
-def outside(site: Site) -> Outside | None:
-    """The first provider network with the lab's gateway; None without a lab, or without such a network."""
-    service = site.cluster.services.network
-    if service is None or not service.provider_networks or not site.lab.exists():
-        return None
-    return _outside(site, _provider_network(site))
-
-
-def _outside(site: Site, name: str) -> Outside:
-    return Outside(name, next(each.client for each in site.lab.spec.networks if each.name == name))
-
-
-def _provider_network(site: Site) -> str:
-    """The network from which users reach the server."""
     service = site.cluster.services.network
     if service is None or not service.provider_networks:
         raise InputError(
@@ -64,7 +27,20 @@ def _provider_network(site: Site) -> str:
             where=str(site.path),
             todo="Add one: `network: {provider_networks: {public: {nic: ext0}}}`.",
         )
-    return next(iter(service.provider_networks))
+    with shown.phase("System of the first server"):
+        files = guest.build()
+    return System(files.disk, guest.MEMORY)
+
+
+def create(site: Site, system: System, shown: Progress) -> FirstServer:
+    """Creates the server, or what is missing of it. Call it in the lab's network. Raises QuorateError."""
+    network, block_storage = outside(site), site.cluster.services.block_storage
+    assert network, "`prepare` has checked the cluster file, and the lab exists"
+    with_volume = bool(block_storage and block_storage.store)
+    with connected(site, shown, "The first server isn't complete.") as cloud:
+        server = asyncio.run(first.create(cloud, system, network, with_volume=with_volume))
+    _file(site).write_text(json.dumps(dataclasses.asdict(server)))
+    return server
 
 
 def existing(site: Site) -> FirstServer | None:

@@ -2,36 +2,41 @@
 
 A new cloud is busy, and single requests fail. A request without a clear answer may have been done. So `ensure` looks
 for the object again before it sends a second one.
+
+The SDK blocks, so each request has its own thread. A pool would delay requests, and Ctrl-C would wait for them. The
+thread inherits the lab's network namespace from the caller.
 """
 
 import asyncio
 import contextlib
+import threading
 import time
-from collections.abc import AsyncIterator, Iterator, Mapping
+from collections.abc import Iterator, Mapping
+from concurrent.futures import Future
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate.design.model import ServiceDesign
-from quorate.drill.probes import rest
-from quorate.drill.probes.rest import Failed, Rest, Tokens
 from quorate.errors import HostError
 from quorate.hosts.waiting import Patience
+from quorate.openstack_api import Failed
 from quorate.progress import Progress, Say
+from quorate.services.identity import ADMIN_SECRET
+from quorate.site import Site
+
+if TYPE_CHECKING:
+    from openstack.connection import Connection
 
 Object = dict[str, Any]
 
-TIMEOUT = 90.0
-"""Seconds for an answer: longer than any service works on a request."""
 STALL_TIMEOUT = 900.0
 """Seconds without any progress until a request, or a wait, is given up."""
 PAUSE = 3.0
 """Seconds between two attempts, and between two looks at an object that changes."""
 UNCLEAR = frozenset({None, 502, 504})
-"""Answers after which the service may still work on the request; None is a broken connection, or a time-out."""
+"""Answers after which the service may still work on the request."""
 LONGEST_REQUEST = 60.0
 """Seconds after which the services end a request."""
-TRANSIENT = frozenset({408, 429})
-"""Client errors that another attempt may solve."""
 CONFLICT = 409
 
 
@@ -39,14 +44,12 @@ class Cloud:
     """The services of a cloud."""
 
     def __init__(
-        self,
-        services: Mapping[str, ServiceDesign],
-        password: str,
-        authority: Path,
-        progress: Progress,
+        self, services: Mapping[str, ServiceDesign], password: str, authority: Path, progress: Progress
     ) -> None:
-        self._clients = {name: Rest(rest.url(each), str(authority), TIMEOUT) for name, each in services.items()}
-        self._tokens = Tokens(self._clients["identity"], password)
+        self.urls = {name: f"https://{each.address}:{each.port}" for name, each in services.items()}
+        self._password, self._authority = password, authority
+        self._connection: Connection | None = None
+        self._lock = threading.Lock()
         self._progress = progress
         self.say: Say = lambda _line: None
         """Reports a line of detail in the present phase."""
@@ -68,14 +71,18 @@ class Cloud:
             try:
                 return await self.once(service, method, path, *expected, **more)
             except Failed as failed:
-                if _is_rejected(failed) or time.monotonic() > given_up:
+                if failed.is_rejection or time.monotonic() > given_up:
                     raise
                 self._report(service, failed)
             await asyncio.sleep(PAUSE)
 
+    async def listed(self, service: str, path: str, kind: str, **more: Any) -> list[Object]:
+        """The list at `path`."""
+        return list((await self.ask(service, "GET", path, 200, **more))[f"{kind}s"])
+
     async def find(self, service: str, path: str, kind: str, **wanted: object) -> Object | None:
         """The first object in the list at `path` with all these values, in the order of the IDs; None without one."""
-        listed = (await self.ask(service, "GET", path, 200))[f"{kind}s"]
+        listed = await self.listed(service, path, kind)
         matching = [each for each in listed if all(each.get(name) == value for name, value in wanted.items())]
         return min(matching, key=lambda each: str(each["id"]), default=None)
 
@@ -98,7 +105,7 @@ class Cloud:
             except Failed as failed:
                 if failed.status == CONFLICT and (found := await self.find(service, path, kind, **values)):
                     return found
-                if _is_rejected(failed) or time.monotonic() > given_up:
+                if failed.is_rejection or time.monotonic() > given_up:
                     raise
                 self._report(service, failed)
                 if failed.status in UNCLEAR and (found := await self._appears(service, path, kind, values)):
@@ -146,49 +153,35 @@ class Cloud:
             await asyncio.sleep(PAUSE)
 
     async def once(self, service: str, method: str, path: str, *expected: int, **more: Any) -> Object:
-        """Sends a request once, or twice if the token has expired."""
-        for is_last in (False, True):
-            token = await self._tokens.get()
+        """Sends a request once, or twice if the token has expired. `more` is `json`, `data` or `headers`."""
+        answer: Future[Object] = Future()
+        answer.set_running_or_notify_cancel()
+
+        def send() -> None:
             try:
-                response = await self._clients[service].ask(method, path, *expected, token=token, **more)
-                return dict(response.json()) if response.content else {}
-            except Failed as failed:
-                self._tokens.forget_rejected(failed)
-                if is_last or failed.status != rest.UNAUTHORIZED:
-                    raise
-        raise AssertionError("unreachable: the second attempt returns or raises")
+                from quorate.openstack_api import sdk
+
+                with self._lock:
+                    self._connection = self._connection or sdk.connect(self.urls, self._password, self._authority)
+                answer.set_result(sdk.send(self._connection, service, method, path, *expected, **more))
+            except Exception as error:
+                answer.set_exception(error)
+
+        threading.Thread(target=send, daemon=True).start()
+        return await asyncio.wrap_future(answer)
 
     def _report(self, service: str, failed: Failed) -> None:
         self.say(f"{service} has trouble, so the request is repeated: {failed.detail}")
 
-    async def close(self) -> None:
-        """Closes all connections."""
-        for client in self._clients.values():
-            await client.close()
 
-
-@contextlib.asynccontextmanager
-async def connected(
-    services: Mapping[str, ServiceDesign],
-    password: str,
-    authority: Path,
-    progress: Progress,
-    means: str = "The first server isn't complete.",
-) -> AsyncIterator[Cloud]:
-    """A cloud, for the block. Requests that fail for good raise HostError, with `means` as the consequence."""
-    cloud = Cloud(services, password, authority, progress)
+@contextlib.contextmanager
+def connected(site: Site, progress: Progress, means: str) -> Iterator[Cloud]:
+    """A site's cloud, for the block. Requests that fail for good raise HostError, with `means` as the consequence."""
     try:
-        yield cloud
+        yield Cloud(site.design.services, site.secrets.read(ADMIN_SECRET).decode(), site.authority.ca, progress)
     except Failed as failed:
         raise HostError(
             failed.detail,
             means=means,
             todo="`quorate status` shows the state of the cluster. Run the same command again: it continues from here.",
         ) from failed
-    finally:
-        await cloud.close()
-
-
-def _is_rejected(failed: Failed) -> bool:
-    """Whether another attempt would fail, too."""
-    return failed.status is not None and 400 <= failed.status < 500 and failed.status not in TRANSIENT
