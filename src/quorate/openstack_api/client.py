@@ -9,9 +9,10 @@ thread inherits the lab's network namespace from the caller.
 
 import asyncio
 import contextlib
+import json
 import threading
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from concurrent.futures import Future
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -25,7 +26,7 @@ from quorate.services.identity import ADMIN_SECRET
 from quorate.site import Site
 
 if TYPE_CHECKING:
-    from openstack.connection import Connection
+    from quorate.openstack_api.sdk import Sdk
 
 Object = dict[str, Any]
 
@@ -48,7 +49,7 @@ class Cloud:
     ) -> None:
         self.urls = {name: f"https://{each.address}:{each.port}" for name, each in services.items()}
         self._password, self._authority = password, authority
-        self._connection: Connection | None = None
+        self._sdk: Sdk | None = None
         self._lock = threading.Lock()
         self._progress = progress
         self.say: Say = lambda _line: None
@@ -66,14 +67,17 @@ class Cloud:
         Raises:
             Failed: the service rejected it, or had trouble for too long.
         """
+        return await self._repeat(service, lambda: self.once(service, method, path, *expected, **more))
+
+    async def _repeat(self, service: str, attempt: Callable[[], Awaitable[Object]]) -> Object:
         given_up = time.monotonic() + STALL_TIMEOUT
         while True:
             try:
-                return await self.once(service, method, path, *expected, **more)
+                return await attempt()
             except Failed as failed:
                 if failed.is_rejection or time.monotonic() > given_up:
                     raise
-                self._report(service, failed)
+                self.say(f"{service} has trouble, so the request is repeated: {failed.detail}")
             await asyncio.sleep(PAUSE)
 
     async def listed(self, service: str, path: str, kind: str, **more: Any) -> list[Object]:
@@ -93,33 +97,23 @@ class Cloud:
             Failed: the service rejected the request, or had trouble for too long.
         """
         values = {name: wanted[name] for name in like}
-        given_up = time.monotonic() + STALL_TIMEOUT
-        while True:
+        body = wanted if service == "image" else {kind: wanted}  # Glance doesn't wrap its objects
+
+        async def attempt() -> Object:
             if found := await self.find(service, path, kind, **values):
                 return found
             try:
-                body = wanted if service == "image" else {kind: wanted}  # Glance doesn't wrap its objects
                 answer = await self.once(service, "POST", path.partition("?")[0], 200, 201, 202, json=body)
-                self.say(f"{kind.replace('_', ' ')} {wanted.get('name', '')}".rstrip())
-                return dict(answer.get(kind, answer))
             except Failed as failed:
-                if failed.status == CONFLICT and (found := await self.find(service, path, kind, **values)):
-                    return found
-                if failed.is_rejection or time.monotonic() > given_up:
-                    raise
-                self._report(service, failed)
-                if failed.status in UNCLEAR and (found := await self._appears(service, path, kind, values)):
-                    return found
-            await asyncio.sleep(PAUSE)
+                if failed.status in (*UNCLEAR, CONFLICT):
+                    async for _ in Patience(0 if failed.status == CONFLICT else LONGEST_REQUEST, PAUSE):
+                        if found := await self.find(service, path, kind, **values):
+                            return found
+                raise
+            self.say(f"{kind.replace('_', ' ')} {wanted.get('name', '')}".rstrip())
+            return dict(answer.get(kind, answer))
 
-    async def _appears(self, service: str, path: str, kind: str, values: Object) -> Object | None:
-        """Looks for an object after a request without a clear answer."""
-        end = time.monotonic() + LONGEST_REQUEST
-        while time.monotonic() < end:
-            if found := await self.find(service, path, kind, **values):
-                return found
-            await asyncio.sleep(PAUSE)
-        return None
+        return await self._repeat(service, attempt)
 
     async def follow(
         self, service: str, path: str, kind: str, until: tuple[str, ...], shown: tuple[str, ...] = ("status",)
@@ -129,49 +123,42 @@ class Cloud:
         It waits as long as the object changes. Raises HostError if it doesn't for a long time.
         """
         last: tuple[Any, ...] = ()
-        patience = Patience(STALL_TIMEOUT)
-        while True:
-            try:
-                found = dict((await self.ask(service, "GET", path, 200))[kind])
-            except Failed as failed:
-                if failed.status == 404:
-                    return {}
-                raise
-            state = tuple(found.get(name) for name in shown)
-            if state != last:
+        async for patience in Patience(STALL_TIMEOUT, PAUSE):
+            found: Object = (await self.ask(service, "GET", path, 200, 404)).get(kind, {})
+            if found and (state := tuple(found.get(name) for name in shown)) != last:
                 last = state
                 patience.saw(state)
                 self.say(f"{kind}: {', '.join(str(word).lower() for word in state if word)}")
-            if found["status"] in until:
+            if not found or found["status"] in until:
                 return found
-            if patience.is_over:
-                raise HostError(
-                    f"the {kind} has been {found['status']} for {STALL_TIMEOUT / 60:.0f} minutes",
-                    where=service,
-                    todo="Look into the journal of the service. Then run the same command again.",
-                )
-            await asyncio.sleep(PAUSE)
+        raise HostError(
+            f"the {kind} has been {found['status']} for {STALL_TIMEOUT / 60:.0f} minutes",
+            where=service,
+            todo="Look into the journal of the service. Then run the same command again.",
+        )
 
     async def once(self, service: str, method: str, path: str, *expected: int, **more: Any) -> Object:
+        """As `send`, for an answer in JSON; `{}` for any other."""
+        content = await self.send(service, method, path, *expected, **more)
+        return dict(json.loads(content)) if content.startswith(b"{") else {}
+
+    async def send(self, service: str, method: str, path: str, *expected: int, **more: Any) -> bytes:
         """Sends a request once, or twice if the token has expired. `more` is `json`, `data` or `headers`."""
-        answer: Future[Object] = Future()
+        answer: Future[bytes] = Future()
         answer.set_running_or_notify_cancel()
 
-        def send() -> None:
+        def work() -> None:
             try:
-                from quorate.openstack_api import sdk
+                from quorate.openstack_api.sdk import Sdk
 
                 with self._lock:
-                    self._connection = self._connection or sdk.connect(self.urls, self._password, self._authority)
-                answer.set_result(sdk.send(self._connection, service, method, path, *expected, **more))
+                    self._sdk = self._sdk or Sdk(self.urls, self._password, self._authority)
+                answer.set_result(self._sdk.send(service, method, path, *expected, **more))
             except Exception as error:
                 answer.set_exception(error)
 
-        threading.Thread(target=send, daemon=True).start()
+        threading.Thread(target=work, daemon=True).start()
         return await asyncio.wrap_future(answer)
-
-    def _report(self, service: str, failed: Failed) -> None:
-        self.say(f"{service} has trouble, so the request is repeated: {failed.detail}")
 
 
 @contextlib.contextmanager

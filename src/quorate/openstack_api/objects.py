@@ -4,7 +4,6 @@ from dataclasses import dataclass
 from ipaddress import IPv4Interface
 from pathlib import Path
 
-from quorate.openstack_api import Failed
 from quorate.openstack_api.client import CONFLICT, Cloud, Object
 from quorate.site import Site
 
@@ -50,12 +49,9 @@ async def ensure_image(cloud: Cloud, name: str, format_: str, data: bytes) -> st
         if found["status"] == "active":
             return str(found["id"])
         if found["status"] == "queued":
-            try:
-                await cloud.ask("image", "PUT", f"{path}/file", 204, headers=OCTETS, data=data)
-                cloud.say(f"{len(data) / 1e6:.1f} MB of data")
-            except Failed as failed:
-                if failed.status != CONFLICT:  # an earlier attempt had no clear answer, and has sent data
-                    raise
+            # A conflict: an earlier attempt had no clear answer, and has sent data.
+            await cloud.ask("image", "PUT", f"{path}/file", 204, CONFLICT, headers=OCTETS, data=data)
+            cloud.say(f"{len(data) / 1e6:.1f} MB of data")
         else:  # an interrupted upload, which can't continue
             await cloud.ask("image", "DELETE", path, 204, 404)
 
@@ -66,14 +62,11 @@ async def ensure_flavor(cloud: Cloud, name: str, memory: int, disk: int = 0) -> 
     return str((await cloud.ensure("compute", "/v2.1/flavors", "flavor", wanted, like=("name",)))["id"])
 
 
-async def find_external_network(cloud: Cloud) -> Object | None:
-    """An external network of the cloud."""
-    return await cloud.find("network", "/v2.0/networks?router:external=true", "network")
-
-
-async def external_network(cloud: Cloud, outside: Outside) -> Object:
-    """The external network of the cloud, which other servers can use, too."""
-    network = await find_external_network(cloud)
+async def external_network(cloud: Cloud, outside: Outside | None) -> Object:
+    """An external network of the cloud, which other servers can use, too. Without `outside` none is created (`{}`)."""
+    network = await cloud.find("network", "/v2.0/networks?router:external=true", "network")
+    if outside is None:
+        return network or {}
     network = network or await of_neutron(
         cloud,
         "network",

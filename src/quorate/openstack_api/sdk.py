@@ -1,4 +1,4 @@
-"""One request through openstacksdk, which gets and renews the token. Import it late: that takes about a second.
+"""One request through openstacksdk, which gets and renews the token. Import it late: that takes over half a second.
 
 The SDK gets a complete session, so it reads neither `OS_*` variables nor a clouds.yaml. It repeats a request only after
 the status 401, with a new token. Requests go to the addresses of the design, with their own paths: the SDK's calls
@@ -6,6 +6,7 @@ for resources would first discover each service's versions, and then choose the 
 """
 
 from collections.abc import Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -29,33 +30,39 @@ class _Unpooled(requests.Session):
         return HTTPAdapter()
 
 
-def connect(urls: Mapping[str, str], password: str, authority: Path) -> Connection:
-    """The administrator's connection to the services with these URLs. It sends nothing yet."""
-    admin = Password(
-        f"{urls['identity']}/v3",
-        username="admin",
-        password=password,
-        user_domain_id="default",
-        project_name="admin",
-        project_domain_id="default",
-    )
-    http = _Unpooled()
-    http.trust_env = False  # no proxy, and no other CA
-    endpoints: dict[str, Any] = {f"{name.replace('-', '_')}_endpoint_override": url for name, url in urls.items()}
-    return Connection(session=Session(admin, http, verify=str(authority), timeout=TIMEOUT, redirect=False), **endpoints)
+class Sdk:
+    """The administrator's connection to the services with these URLs. Threads can share it."""
 
+    def __init__(self, urls: Mapping[str, str], password: str, authority: Path) -> None:
+        admin = Password(
+            f"{urls['identity']}/v3",
+            username="admin",
+            password=password,
+            user_domain_id="default",
+            project_name="admin",
+            project_domain_id="default",
+        )
+        http = _Unpooled()
+        http.trust_env = False  # no proxy, and no other CA
+        endpoints: dict[str, Any] = {f"{name.replace('-', '_')}_endpoint_override": url for name, url in urls.items()}
+        session = Session(admin, http, verify=str(authority), timeout=TIMEOUT, redirect=False)
+        self._connection = Connection(session=session, **endpoints)
+        _ = self._connection.session  # the first access links both, which requests require
+        config = self._connection.config
+        # By default the SDK repeats requests to Glance.
+        self._proxy = cache(lambda name: config.get_session_client(name, connect_retries=0, status_code_retries=0))
 
-def send(connection: Connection, service: str, method: str, path: str, *expected: int, **more: Any) -> Any:
-    """The JSON content of the answer. Raises Failed without an answer, or for one with an unexpected status."""
-    try:
-        answer = connection.config.get_session_client(service).request(path, method, **more)
-    except HttpError as error:
-        raise Failed(f"no token: {error}", error.http_status) from error
-    except ClientException as error:
-        cause: BaseException = error
-        while cause.__context__:  # three libraries have wrapped it
-            cause = cause.__context__
-        raise Failed(f"{method} {path}: {cause!r}") from error
-    if answer.status_code not in expected:
-        raise Failed(f"{method} {path}: {answer.status_code} {answer.text[:200]}", answer.status_code)
-    return answer.json() if answer.content.startswith(b"{") else {}
+    def send(self, service: str, method: str, path: str, *expected: int, **more: Any) -> bytes:
+        """The content of the answer. Raises Failed without an answer, or for one with an unexpected status."""
+        try:
+            answer = self._proxy(service).request(path, method, **more)
+        except HttpError as error:
+            raise Failed(f"no token: {error}", error.http_status) from error
+        except ClientException as error:
+            cause: BaseException = error
+            while cause.__context__:  # three libraries have wrapped it
+                cause = cause.__context__
+            raise Failed(f"{method} {path}: {cause!r}") from error
+        if answer.status_code not in expected:
+            raise Failed(f"{method} {path}: {answer.status_code} {answer.text[:200]}", answer.status_code)
+        return answer.content

@@ -46,8 +46,7 @@ async def prepare(cloud: Cloud, image: System | str | None, outside: Outside | N
 
 
 async def _for_networks(cloud: Cloud, outside: Outside | None, facts: Facts) -> None:
-    external = await (objects.external_network(cloud, outside) if outside else objects.find_external_network(cloud))
-    if external:
+    if external := await objects.external_network(cloud, outside):
         facts.external_network, facts.external_name = external["id"], external["name"]
     # Automatic allocation works only after an operator has chosen a default network and a default subnet pool.
     defaults = [

@@ -83,6 +83,11 @@ def test_an_idempotent_request_is_repeated(server, method):
     assert server.requests == [method] * 3
 
 
+def test_a_deletion_succeeds_if_its_first_attempt_was_done(server):
+    server.troubles = ["drop", 404]
+    assert server.client().ask("compute", "DELETE", "/servers/1")[1] is None
+
+
 def test_a_log_in_is_repeated_like_a_read(server):
     server.troubles, client = ["drop", 504, 500], server.client()
     client.log_in("password")

@@ -53,11 +53,11 @@ def server(tmp_path):
 @pytest.fixture
 def cloud(server):
     service = ServiceDesign("any", IPv4Address("127.0.0.1"), server.port, (), (), "", None)
-    return Cloud({"identity": service, "compute": service}, PASSWORD, server.authority, Silent())
+    return Cloud(dict.fromkeys(("identity", "compute", "image"), service), PASSWORD, server.authority, Silent())
 
 
-def post(cloud, name="a"):
-    return cloud.once("compute", "POST", PATH, 200, json={"aggregate": {"name": name}})
+def post(cloud, name="a", service="compute"):
+    return cloud.once(service, "POST", PATH, 200, json={"aggregate": {"name": name}})
 
 
 @pytest.mark.parametrize("trouble", ["hang", "drop", "drop-after", "307", "409", "503", "504"])
@@ -66,7 +66,7 @@ def test_a_post_is_sent_once(server, cloud, monkeypatch, trouble):
         monkeypatch.setattr(sdk, "TIMEOUT", 2.0)
     server.cloud.trouble[f"POST {PATH}"] = trouble
     with pytest.raises(Failed, match=f"POST {PATH}: ") as failed:
-        asyncio.run(post(cloud))
+        asyncio.run(post(cloud, service="image"))  # the service for which the SDK has its own retries
     assert failed.value.status == (int(trouble) if trouble.isdigit() else None)
     assert server.seen == [TOKEN, f"POST {PATH}"]
 

@@ -9,17 +9,14 @@ A busy Nova takes many seconds for a request. So this probe is slow, and sends f
 import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import Write
 from quorate.drill.probes import rest
+from quorate.drill.probes.administration import Administration
 from quorate.errors import HostError
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
 
 PATH = "/v2.1/os-aggregates"
 IN_FLIGHT = 12
@@ -47,14 +44,14 @@ class Client(rest.Client[Config]):
         return await self.write(operation, "POST", PATH, 200, json=wanted)
 
 
-class Compute:
+class Compute(Administration):
     """The drill's part. It finds the aggregates by the start of their names."""
 
     module, what, rate, rate_alone, writes = __name__, "aggregates", 0.2, 0.5, True
 
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context = context
-        self._prefix = f"{context.name}_"
+    @property
+    def _prefix(self) -> str:
+        return f"{self._context.name}_"
 
     def config(self, rate: float) -> Config:
         """See `Probe`."""
@@ -68,14 +65,9 @@ class Compute:
         """The numbers of all the drill's aggregates."""
         return Found([int(name.removeprefix(self._prefix)) for name in (await self._aggregates()).values()])
 
-    async def revoke_access(self) -> None:
-        """Nothing to remove: the probe uses the administrator's account."""
-
     async def erase(self) -> None:
         """Deletes the aggregates."""
-        found = await self._aggregates()
-        async with rest.administrator(self._context) as (client, token):
-            await rest.bounded(*(client.ask("DELETE", f"{PATH}/{id_}", 200, 404, token=token) for id_ in found))
+        await rest.bounded(*(self._send("DELETE", f"{PATH}/{id_}", 200, 404) for id_ in await self._aggregates()))
 
     async def _aggregates(self) -> Mapping[int, str]:
         """The names of the drill's aggregates, by ID. Raises HostError."""
@@ -83,13 +75,11 @@ class Compute:
 
         async for patience in Patience(READ_LIMIT, PAUSE):
             try:
-                async with rest.administrator(self._context) as (client, token):
-                    answer = await client.ask("GET", PATH, 200, token=token)
+                found = {each["id"]: str(each["name"]) for each in await self._list(PATH, "aggregates")}
                 break
             except HostError:
                 if patience.is_over:
                     raise
-        found = {each["id"]: str(each["name"]) for each in answer.json()["aggregates"]}
         return {id_: name for id_, name in found.items() if name.startswith(self._prefix)}
 
 

@@ -30,6 +30,8 @@ LOGIN, LOGOUT, PRIVATE = "/auth/login/", "/auth/logout/", "/identity/"
 """The log-in form, the end of a session, and a page that needs one."""
 SESSION, CSRF = "sessionid", "csrftoken"
 """Django's cookies: the session, and the token against forged requests."""
+DRILL_TIMEOUT = 120.0
+"""Seconds for a response to the drill's own requests, before and after the load."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -149,7 +151,7 @@ class Dashboard:
             raise HostError(repr(error), where=self._url) from error
 
     def _browser(self) -> httpx.AsyncClient:
-        return client(self._url, str(self._context.authority), rest.DRILL_TIMEOUT)
+        return client(self._url, str(self._context.authority), DRILL_TIMEOUT)
 
 
 def _read(file: Path) -> list[tuple[int, str]]:

@@ -5,18 +5,16 @@ validates a token (keystone/revoke/core.py). So drills would slow down every tok
 """
 
 import asyncio
+import json
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import Outcome, Write
 from quorate.drill.probes import rest
+from quorate.drill.probes.administration import Administration
 from quorate.drill.probes.rest import Failed, Rest
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -56,13 +54,11 @@ class Client:
         await self._rest.close()
 
 
-class Identity:
+class Identity(Administration):
     """The drill's part: the domain, and the groups in it."""
 
     module, what, rate, rate_alone, writes = __name__, "groups", 0.5, 2.0, True
-
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context, self._domain = context, ""
+    _domain = ""
 
     def config(self, rate: float) -> Config:
         """See `Probe`."""
@@ -70,38 +66,26 @@ class Identity:
 
     async def prepare(self) -> None:
         """Creates the domain."""
-        answer = await self._ask("POST", "/v3/domains", 201, json={"domain": {"name": self._context.name}})
-        self._domain = answer["domain"]["id"]
+        answer = await self._send("POST", "/v3/domains", 201, json={"domain": {"name": self._context.name}})
+        self._domain = json.loads(answer)["domain"]["id"]
 
     async def read_back(self) -> Found:
         """The numbers of all groups in the domain."""
-        async with rest.administrator(self._context) as (client, token):
-            return Found([int(group["name"]) for group in await self._groups(client, token)])
-
-    async def revoke_access(self) -> None:
-        """Nothing to remove: the probe uses the administrator's account."""
+        return Found([int(group["name"]) for group in await self._groups()])
 
     async def erase(self) -> None:
         """Deletes the groups and the domain. Keystone requires that it is disabled first.
 
         Keystone would delete the groups with the domain, in a request that takes longer than the front waits.
         """
-        async with rest.administrator(self._context) as (client, token):
-            groups = [group["id"] for group in await self._groups(client, token)]
-            await rest.bounded(*(client.ask("DELETE", f"/v3/groups/{id_}", 204, 404, token=token) for id_ in groups))
+        groups = await self._groups()
+        await rest.bounded(*(self._send("DELETE", f"/v3/groups/{each['id']}", 204, 404) for each in groups))
         path = f"/v3/domains/{self._domain}"
-        await self._ask("PATCH", path, 200, json={"domain": {"enabled": False}})
-        await self._ask("DELETE", path, 204)
+        await self._send("PATCH", path, 200, json={"domain": {"enabled": False}})
+        await self._send("DELETE", path, 204)
 
-    async def _groups(self, client: Rest, token: str) -> list[dict[str, str]]:
-        return [group async for group in client.pages(f"/v3/groups?domain_id={self._domain}", "groups", token)]
-
-    async def _ask(self, method: str, path: str, expected: int, **more: object) -> dict[str, dict[str, str]]:
-        """Sends one request with a new token. Raises HostError."""
-        async with rest.administrator(self._context) as (client, token):
-            response = await client.ask(method, path, expected, token=token, **more)
-        answer: dict[str, dict[str, str]] = response.json() if response.content else {}
-        return answer
+    async def _groups(self) -> list[dict[str, str]]:
+        return await self._list(f"/v3/groups?domain_id={self._domain}", "groups")
 
 
 if __name__ == "__main__":

@@ -5,19 +5,17 @@ interrupted upload leaves an image without data, which doesn't count as found.
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import Outcome, Write
 from quorate.drill.probes import rest
-from quorate.drill.probes.rest import Failed, Rest
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
+from quorate.drill.probes.administration import Administration
+from quorate.drill.probes.rest import Failed
 
 SIZE = 16384
 """Bytes of an image: several blocks, so that a partial write shows."""
@@ -79,30 +77,10 @@ class Client(rest.Client[Config]):
         return f"/v2/images/{response.json()['id']}/file"
 
 
-Action = Callable[[Rest, str, Mapping[str, Any]], Awaitable[int | None]]
-"""An action on one image. Its arguments are a client, a token and the image's properties."""
-
-
-async def _read(client: Rest, token: str, image: Mapping[str, Any]) -> int | None:
-    """The number of an image if its data is complete and correct."""
-    if image["status"] != "active":
-        return None
-    response = await client.ask("GET", f"/v2/images/{image['id']}/file", 200, *NO_DATA, token=token)
-    number = int(image["name"])
-    return number if response.content == content(number) else None
-
-
-async def _delete(client: Rest, token: str, image: Mapping[str, Any]) -> None:
-    await client.ask("DELETE", f"/v2/images/{image['id']}", 204, 404, token=token)
-
-
-class Image:
+class Image(Administration):
     """The drill's part. It finds the images by their tag, and compares their data."""
 
     module, what, rate, rate_alone, writes = __name__, "images", 0.5, 1.0, True
-
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context = context
 
     def config(self, rate: float) -> Config:
         """See `Probe`."""
@@ -110,26 +88,27 @@ class Image:
 
     async def prepare(self) -> None:
         """Checks that the service answers."""
-        await self._each(_read)
+        await self._images()
 
     async def read_back(self) -> Found:
         """The numbers of all images with complete and correct data."""
-        found = await self._each(_read)
+        found = await rest.bounded(*map(self._read, await self._images()))
         return Found([number for number in found if number is not None])
-
-    async def revoke_access(self) -> None:
-        """Nothing to remove: the probe uses the administrator's account."""
 
     async def erase(self) -> None:
         """Deletes the images."""
-        await self._each(_delete)
+        paths = [f"/v2/images/{image['id']}" for image in await self._images()]
+        await rest.bounded(*(self._send("DELETE", path, 204, 404) for path in paths))
 
-    async def _each(self, action: Action) -> list[int | None]:
-        """Runs an action on each image of the drill. Raises HostError."""
-        async with rest.administrator(self._context) as (client, token):
-            path = f"/v2/images?tag={self._context.name}&limit=500"
-            images = [image async for image in client.pages(path, "images", token)]
-            return await rest.bounded(*(action(client, token, image) for image in images))
+    async def _images(self) -> list[Mapping[str, Any]]:
+        return await self._list(f"/v2/images?tag={self._context.name}&limit=500", "images")
+
+    async def _read(self, image: Mapping[str, Any]) -> int | None:
+        """The number of an image if its data is complete and correct."""
+        if image["status"] != "active":
+            return None
+        data, number = await self._send("GET", f"/v2/images/{image['id']}/file", 200, *NO_DATA), int(image["name"])
+        return number if data == content(number) else None
 
 
 if __name__ == "__main__":

@@ -2,16 +2,13 @@
 
 import asyncio
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
 
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import Write
 from quorate.drill.probes import rest
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
+from quorate.drill.probes.administration import Administration
 
 VERSION = {"OpenStack-API-Version": "placement 1.6"}
 """The first version with traits (API history of Placement)."""
@@ -34,14 +31,14 @@ class Client(rest.Client[Config]):
         return await self.write(operation, "PUT", path, 201, 204, headers=dict(VERSION))
 
 
-class Placement:
+class Placement(Administration):
     """The drill's part. It finds the traits by the start of their names."""
 
     module, what, rate, rate_alone, writes = __name__, "traits", 1.0, 4.0, True
 
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context = context
-        self._prefix = f"CUSTOM_{context.name.upper()}_"
+    @property
+    def _prefix(self) -> str:
+        return f"CUSTOM_{self._context.name.upper()}_"
 
     def config(self, rate: float) -> Config:
         """See `Probe`."""
@@ -55,23 +52,13 @@ class Placement:
         """The numbers of all the drill's traits."""
         return Found([int(name.removeprefix(self._prefix)) for name in await self._traits()])
 
-    async def revoke_access(self) -> None:
-        """Nothing to remove: the probe uses the administrator's account."""
-
     async def erase(self) -> None:
         """Deletes the traits."""
         traits = await self._traits()
-        await rest.bounded(*(self._ask("DELETE", f"/traits/{name}", 204, 404) for name in traits))
+        await rest.bounded(*(self._send("DELETE", f"/traits/{name}", 204, 404, headers=VERSION) for name in traits))
 
     async def _traits(self) -> list[str]:
-        answer = await self._ask("GET", f"/traits?name=startswith:{self._prefix}", 200)
-        return [str(name) for name in answer["traits"]]
-
-    async def _ask(self, method: str, path: str, *expected: int) -> dict[str, Any]:
-        """Sends one request with a new token. Raises HostError."""
-        async with rest.administrator(self._context) as (client, token):
-            response = await client.ask(method, path, *expected, token=token, headers=dict(VERSION))
-        return dict(response.json()) if response.content else {}
+        return await self._list(f"/traits?name=startswith:{self._prefix}", "traits", headers=VERSION)
 
 
 if __name__ == "__main__":

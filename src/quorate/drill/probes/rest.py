@@ -1,14 +1,12 @@
-"""Common parts of the probes for HTTP services: requests through the front, and their outcomes.
+"""Common parts of the probes for HTTP services: timed requests through the front, and their outcomes.
 
 Each request opens a new connection, like a command-line client, so that no connection to a lost server remains. The
 front's certificate is verified. Proxy settings in the environment are ignored.
 """
 
 import asyncio
-import contextlib
 import ssl
 import time
-from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
@@ -17,7 +15,6 @@ import httpx
 from quorate.drill.clients import load
 from quorate.drill.clients.load import Operation
 from quorate.drill.clients.record import Outcome, Write
-from quorate.errors import HostError
 
 if TYPE_CHECKING:
     from quorate.design.model import ServiceDesign
@@ -28,8 +25,6 @@ CONNECT_TIMEOUT = 1.0
 time-out, as the kernel does for OpenStack's clients. The kernel's growing pauses would blur the end of an outage."""
 TIMEOUT = 60.0
 """Seconds that a client waits for a response, or for its next part, as long as the front waits for a service."""
-DRILL_TIMEOUT = 120.0
-"""The same for the drill's own requests, before and after the load."""
 IN_FLIGHT = 30
 """Requests that wait for the database at the same time. With more of them, a slow service might never catch up."""
 ADMIN = "identity-admin"
@@ -129,18 +124,6 @@ class Rest:
                 if time.monotonic() > deadline:
                     raise
 
-    async def pages(self, path: str, key: str, token: str) -> AsyncIterator[dict[str, Any]]:
-        """All items of a list with several pages. `next` is a path in Glance and a URL in Keystone."""
-        page = path
-        while page:
-            answer = (await self.ask("GET", page, 200, token=token)).json()
-            for item in answer[key]:
-                yield item
-            following = answer.get("next") or (answer.get("links") or {}).get("next") or ""
-            page = following.removeprefix(self.url)
-            if page.startswith("http"):
-                raise Failed(Outcome.REFUSED, f"GET {path}: its next page is on another server: {page}")
-
     async def close(self) -> None:
         """Closes all connections."""
         await self._client.aclose()
@@ -208,20 +191,6 @@ class Client(Generic[Configured]):
         """Closes all connections."""
         await self._rest.close()
         await self._identity.close()
-
-
-@contextlib.asynccontextmanager
-async def administrator(context: "ProbeContext") -> AsyncIterator[tuple[Rest, str]]:
-    """A client with an administrator's token, for the drill's own requests. Failed requests raise HostError."""
-    where, authority = url(context.service), str(context.authority)
-    client, identity = (Rest(each, authority, DRILL_TIMEOUT) for each in (where, url(context.services["identity"])))
-    try:
-        yield client, await issue_token(identity, context.secret(ADMIN))
-    except Failed as failed:
-        raise HostError(failed.detail, where=where) from failed
-    finally:
-        await client.close()
-        await identity.close()
 
 
 async def bounded(*coroutines: Any, limit: int = 4) -> list[Any]:

@@ -14,7 +14,6 @@ import httpx
 
 from quorate.errors import HostError
 from quorate.hosts.waiting import Patience
-from quorate.openstack_api import Failed
 from quorate.openstack_api.client import STALL_TIMEOUT, Cloud, Object
 from quorate.openstack_api.objects import Outside, System, ensure_flavor, ensure_image, external_network, of_neutron
 
@@ -80,13 +79,9 @@ async def _network(cloud: Cloud, outside: Outside) -> tuple[str, str]:
     router = await of_neutron(cloud, "router", {"name": NAME, **gateway})
     path = f"/v2.0/ports?device_id={router['id']}&network_id={network['id']}"
     if not await cloud.find("network", path, "port"):
-        interface = {"subnet_id": subnet["id"]}
         path = f"/v2.0/routers/{router['id']}/add_router_interface"
-        try:
-            await cloud.ask("network", "PUT", path, 200, json=interface)
-        except Failed as failed:
-            if failed.status != 400:  # an earlier attempt had no clear answer, and has added it
-                raise
+        # 400: an earlier attempt had no clear answer, and has added it.
+        await cloud.ask("network", "PUT", path, 200, 400, json={"subnet_id": subnet["id"]})
     group = await _security_group(cloud)
     port = {"name": NAME, "network_id": network["id"], "security_groups": [group]}
     port = await of_neutron(cloud, "port", port)

@@ -11,7 +11,6 @@ import sys
 import time
 import urllib.parse
 from collections.abc import Callable, Mapping
-from http import HTTPStatus
 from typing import Any
 
 from quorate.node.health import conditions
@@ -147,12 +146,7 @@ class Run:
             raise Moved
         service, root = PLACES.get(kind, NEUTRON)
         self._cloud.deadline = time.monotonic() + PATIENCE
-        try:
-            return self._cloud.ask(service, method, f"{root}/{kind}s{rest}", body)[1]
-        except Rejected as error:
-            if (method, error.status) != ("DELETE", HTTPStatus.NOT_FOUND):
-                raise
-            return None
+        return self._cloud.ask(service, method, f"{root}/{kind}s{rest}", body)[1]
 
 
 class Moved(Exception):

@@ -40,16 +40,21 @@ class Rejected(Failed):
         self.status = status
 
 
-class Client:
-    """Sends requests, and repeats them until its `deadline`. Subclasses know the way to the services."""
+class Cloud:
+    """The APIs. The request has their URLs by name, the path of their `authority`, and seconds of `patience`."""
 
-    def __init__(self, patience: float) -> None:
-        self.deadline = time.monotonic() + patience
+    def __init__(self, request: Mapping[str, Any]) -> None:
+        self.urls = request
+        self.deadline = time.monotonic() + request["patience"]
+        self.trusted = ssl.create_default_context(cafile=request["authority"])
         self.token = ""
 
     def connect(self, service: str) -> http.client.HTTPConnection:
-        """An established connection, for one request: uWSGI closes it after its answer, without announcing that."""
-        raise NotImplementedError
+        """A connection for one request, to the address of all clients."""
+        address = self.urls[service].removeprefix("https://")
+        connection = http.client.HTTPSConnection(address, timeout=TIMEOUT, context=self.trusted)
+        connection.connect()
+        return connection
 
     def log_in(self, password: str, name: str = "admin", project: str = "admin", domain: str = "") -> None:
         """Gets a token. The default domain has the project, and the user unless `domain` names another.
@@ -86,6 +91,8 @@ class Client:
             else:
                 if status < http.client.MULTIPLE_CHOICES:
                     return answer.headers, json.loads(text) if text else None
+                if (method, status) == ("DELETE", http.client.NOT_FOUND):  # as after an earlier attempt
+                    return answer.headers, None
                 why = f"HTTP status {status} {reason(text)}".strip()
             is_failed_read = is_read and status == http.client.INTERNAL_SERVER_ERROR  # as without a database
             if status not in (*NOT_DONE, *UNCLEAR) and not is_failed_read:
@@ -95,34 +102,15 @@ class Client:
         raise Failed(f"{service} doesn't answer: {why}")
 
 
-class Cloud(Client):
-    """The APIs, at the address of all clients.
-
-    The request has their URLs by name, the path of their `authority`, and seconds of `patience`.
-    """
-
-    def __init__(self, request: Mapping[str, Any]) -> None:
-        super().__init__(request["patience"])
-        self.urls = request
-        self.trusted = ssl.create_default_context(cafile=request["authority"])
-
-    def connect(self, service: str) -> http.client.HTTPConnection:
-        """A connection to the front."""
-        address = self.urls[service].removeprefix("https://")
-        connection = http.client.HTTPSConnection(address, timeout=TIMEOUT, context=self.trusted)
-        connection.connect()
-        return connection
-
-
-class LocalIdentity(Client):
+class LocalIdentity(Cloud):
     """Identity on this node. If another user's program has its port, requests raise `owner.Stranger`."""
 
     def __init__(self, patience: float, timeout: float) -> None:
-        super().__init__(patience)
+        super().__init__({"patience": patience, "authority": owner.IDENTITY.authority})
         self._timeout = timeout
 
     def connect(self, service: str) -> http.client.HTTPConnection:
-        """A verified connection."""
+        """A verified connection for one request: uWSGI closes it after its answer, without announcing that."""
         connection = http.client.HTTPConnection("localhost")
         connection.sock = owner.IDENTITY.connect(self._timeout)
         return connection

@@ -21,10 +21,9 @@ from __future__ import annotations
 import json
 import sys
 import urllib.parse
-from http import HTTPStatus
 
 from quorate.node.shared import owner
-from quorate.node.shared.cloud import LocalIdentity, Rejected
+from quorate.node.shared.cloud import LocalIdentity
 from quorate.node.shared.errors import Failed
 
 TYPE_CHECKING = False
@@ -61,7 +60,7 @@ def main() -> None:
         register(identity, request, done)
     except owner.Stranger as stranger:
         answer["error"] = f"Identity's port belongs to a program of the user {stranger}, so it gets no password"
-    except Failed as error:
+    except (Failed, OSError) as error:
         answer["error"] = str(error)
     print(json.dumps(answer))
 
@@ -161,11 +160,7 @@ def account(
     for role in wanted["roles"]:
         identity.change("PUT", f"{place}/users/{user}/roles/{roles[role]}")
     for role in wanted["revoked"]:
-        try:
-            identity.change("DELETE", f"{place}/users/{user}/roles/{roles[role]}")
-        except Rejected as error:
-            if error.status != HTTPStatus.NOT_FOUND:  # an interrupted run may have revoked it
-                raise
+        identity.change("DELETE", f"{place}/users/{user}/roles/{roles[role]}")
     done.append(f"account {wanted['name']}")
 
 
