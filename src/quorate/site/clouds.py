@@ -7,19 +7,16 @@
 
 import contextlib
 import io
-import os
-import secrets
 from collections.abc import Mapping
 from pathlib import Path
 
 from ruamel.yaml import YAML
 
+from quorate.credentials.secrets import replace_file
 from quorate.errors import InputError
-from quorate.services.identity import ADMIN_SECRET
+from quorate.services.identity import ADMIN_SECRET, PORT
 from quorate.services.openstack import public_url
 from quorate.site import Site
-
-IDENTITY_PORT = 5000
 
 
 def path(site: Site) -> Path:
@@ -44,12 +41,8 @@ def write(site: Site) -> bool:
     with contextlib.suppress(OSError):
         if path(site).read_bytes() == wanted and path(site).stat().st_mode & 0o077 == 0:
             return False
-    temporary = path(site).with_name(f".clouds.yaml.{secrets.token_hex(8)}")
     try:
-        descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-        with open(descriptor, "wb") as file:  # noqa: PTH123
-            file.write(wanted)
-        temporary.replace(path(site))
+        replace_file(path(site), wanted)
     except OSError as error:
         raise InputError(f"clouds.yaml can't be written: {error.strerror}", where=str(path(site))) from None
     return True
@@ -59,7 +52,7 @@ def content(site: Site) -> bytes:
     """The content of the file, which includes the administrator's password."""
     cloud = {
         "auth": {
-            "auth_url": f"{public_url(IDENTITY_PORT, site.cluster)}/v3",
+            "auth_url": f"{public_url(PORT, site.cluster)}/v3",
             "username": "admin",
             "password": site.secrets.read(ADMIN_SECRET).decode(),
             "user_domain_name": "Default",
