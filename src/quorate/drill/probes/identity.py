@@ -11,10 +11,9 @@ from dataclasses import dataclass
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
-from quorate.drill.clients.record import Outcome, Write
+from quorate.drill.clients.record import Write
 from quorate.drill.probes import rest
 from quorate.drill.probes.administration import Administration
-from quorate.drill.probes.rest import Failed, Rest
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -25,33 +24,16 @@ class Config(rest.Config):
     """The ID of the domain."""
 
 
-class Client:
+class Client(rest.Client[Config]):
     """The client in the probe's process."""
 
-    def __init__(self, config: Config) -> None:
-        self._config = config
-        self._rest = Rest(config.url, config.authority, config.timeout, config.connect_timeout)
-
-    async def open(self) -> None:
-        """Nothing to open: each operation opens its own connection."""
+    async def _token(self) -> str:
+        return await rest.issue_token(self._identity, self._config.password)
 
     async def perform(self, operation: Operation) -> Write:
         """Gets a token and creates a group."""
         group = {"name": str(operation.number), "domain_id": self._config.domain}
-        try:
-            token = await rest.issue_token(self._rest, self._config.password)
-        except Failed as failed:
-            return operation.finish(Outcome.REFUSED, f"no token: {failed.detail}")
-        operation.mark_sent()
-        try:
-            await self._rest.ask("POST", "/v3/groups", 201, token=token, json={"group": group})
-        except Failed as failed:
-            return operation.finish(failed.outcome, failed.detail)
-        return operation.finish(Outcome.ACKNOWLEDGED)
-
-    async def close(self) -> None:
-        """Closes all connections."""
-        await self._rest.close()
+        return await self.write(operation, "POST", "/v3/groups", 201, json={"group": group})
 
 
 class Identity(Administration):

@@ -170,10 +170,13 @@ class Client(Generic[Configured]):
         self._identity = Rest(config.identity_url, config.authority, config.timeout, config.connect_timeout)
         self._tokens = Tokens(self._identity, config.password)
 
+    async def _token(self) -> str:
+        return await self._tokens.get()
+
     async def write(self, operation: Operation, method: str, path: str, *expected: int, **more: Any) -> Write:
         """Performs an operation that is one request with a token."""
         try:
-            token = await self._tokens.get()
+            token = await self._token()
         except Failed as failed:
             return operation.finish(Outcome.REFUSED, f"no token: {failed.detail}")
         operation.mark_sent()
