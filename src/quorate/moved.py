@@ -325,7 +325,6 @@ SPLIT = {
 """Modules that have given names to another one."""
 RENAMED = {
     "backup.images.PATIENCE": "STALL_TIMEOUT",
-    "backup.making.SOURCE_PATIENCE": "SOURCE_TIMEOUT",
     "backup.targets.PATIENCE": "IO_TIMEOUT",
     "cloud.applying.PATIENCE": "SETTLE_TIMEOUT",
     "cloud.applying.converge": "apply",
@@ -339,7 +338,6 @@ RENAMED = {
     "node.agents.rabbitmq.PATIENCE": "START_WAIT",
     "node.backups.changes.Part": "Segment",
     "node.backups.final_copy.PATIENCE": "CUT_OFF_TIMEOUT",
-    "node.backups.schedule.PATIENCE": "STALL_TIMEOUT",
     "node.backups.scheduled_images.PATIENCE": "TARGET_TIMEOUT",
     "node.backups.scheduled_logs.PATIENCE": "TARGET_TIMEOUT",
     "node.faults.impostor.PATIENCE": "HANDSHAKE_TIMEOUT",
