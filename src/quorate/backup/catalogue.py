@@ -1,26 +1,17 @@
-"""The backups of a cluster in a target. Each has a folder:
+"""The backups of a cluster in a target (`quorate.node.backups.archive`), and which one a command uses."""
 
-    CLUSTER/TIME/database.age   the encrypted data
-    CLUSTER/TIME/backup.json    its signed description; written last, so a folder without one is incomplete
-    CLUSTER/TIME/logs.json      a signed list of the parts of binary logs; replaced whenever one is added
-    CLUSTER/TIME/binlog.*.age   these parts: the changes from this backup until the next one (`logs`)
-    CLUSTER/TIME/verified.json  a node has restored and checked this backup
-
-Delete the folders of the oldest backups first. Those that remain have everything that they need.
-"""
-
-import dataclasses
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from quorate.backup.signed import ANOTHER, Unusable, seal, unseal
+from quorate.backup.signed import Unusable, archive
 from quorate.backup.targets import Target
-from quorate.node.backups.changes import Position, plain
+from quorate.node.backups.archive import DESCRIPTION, new_name
+from quorate.node.backups.changes import Position
+from quorate.node.backups.signatures import ANOTHER
 
-__all__ = ["Backup", "Position", "Unusable", "before", "describe", "latest", "moment", "names", "new_name", "read"]
+__all__ = ["Backup", "Position", "Unusable", "before", "latest", "moment", "new_name", "read"]
 
-DATA, DESCRIPTION = "database.age", "backup.json"
 Rows = Mapping[str, Mapping[str, int]]
 """The number of rows, by database and table."""
 
@@ -48,7 +39,7 @@ class Backup:
     rows: Rows | None
     """Counted at the moment of the backup. None if that failed."""
     position: Position | None = None
-    """Its last commit. None if the server wrote no binary logs."""
+    """Its last commit. None if MariaDB wrote no binary logs."""
     installations: tuple[int, ...] = ()
     """Its own, then those that were restored into it (`node/backups/installations.py`). Earlier releases named none."""
 
@@ -68,50 +59,24 @@ def moment(time: float) -> str:
     return datetime.fromtimestamp(time, UTC).strftime("%Y-%m-%d %H:%M:%S UTC")
 
 
-def new_name(time: float | None = None) -> str:
-    """The name of a backup that begins at this time; by default now."""
-    return (datetime.now(UTC) if time is None else datetime.fromtimestamp(time, UTC)).strftime("%Y%m%dT%H%M%SZ")
-
-
-def describe(backup: Backup, key: bytes) -> bytes:
-    """The signed description."""
-    return seal({**dataclasses.asdict(backup), "position": backup.position and plain(backup.position)}, key)
-
-
 async def read(target: Target, cluster: str, name: str, key: bytes) -> Backup:
     """Reads a description, and compares it with the data's size. Raises Unusable."""
-    path = f"{cluster}/{name}"
-    where = str(target.folder / path)
     try:
-        text = await target.read(f"{path}/{DESCRIPTION}")
+        content = await archive(target, cluster, key).description(name)
     except FileNotFoundError:
         is_there = name in await target.names(cluster)
         what = "this backup is incomplete: it was interrupted, or is still being made" if is_there else "no such backup"
-        raise Incomplete(what, where=where, todo=ANOTHER) from None
-    content = unseal(text, key, where, by_schedule=True)
+        raise Incomplete(what, where=str(target.folder / cluster / name), todo=ANOTHER) from None
     position = content.pop("position", None)
     installations = tuple(content.pop("installations", ()))
-    backup = Backup(**content, position=position and Position(**position), installations=installations)
-    try:
-        size = await target.size(f"{path}/{DATA}")
-    except FileNotFoundError:
-        size = 0
-    if size != backup.size:
-        what = f"this backup is truncated: it has {size} bytes instead of {backup.size}"
-        raise Unusable(what, where=where, todo=ANOTHER)
-    return backup
-
-
-async def names(target: Target, cluster: str) -> list[str]:
-    """The names of all backups, oldest first, incomplete ones included."""
-    return await target.names(cluster)
+    return Backup(**content, position=position and Position(**position), installations=installations)
 
 
 async def read_all(target: Target, cluster: str, key: bytes) -> dict[str, Backup | Unusable]:
     """By name, oldest first: each backup, or the reason why it can't be used."""
     found: dict[str, Backup | Unusable] = {}
     seen = await target.view(cluster, DESCRIPTION)
-    for name in await names(seen, cluster):
+    for name in await seen.names(cluster):
         try:
             found[name] = await read(seen, cluster, name, key)
         except Unusable as error:
@@ -121,7 +86,7 @@ async def read_all(target: Target, cluster: str, key: bytes) -> dict[str, Backup
 
 async def latest(target: Target, cluster: str, key: bytes) -> Backup:
     """The latest complete backup. Raises Unusable for the reason why the latest one can't be used."""
-    for name in reversed(await names(target, cluster)):
+    for name in reversed(await target.names(cluster)):
         if DESCRIPTION in await target.names(f"{cluster}/{name}"):
             return await read(target, cluster, name, key)
     raise Unusable(f"there is no backup of {cluster}", where=str(target.folder), todo="`quorate backup` makes one.")
@@ -130,7 +95,7 @@ async def latest(target: Target, cluster: str, key: bytes) -> Backup:
 async def before(target: Target, cluster: str, key: bytes, time: float) -> Backup:
     """The latest complete backup whose data is older than a moment. Raises Unusable."""
     first, seen = None, await target.view(cluster, DESCRIPTION)
-    for name in reversed(await names(seen, cluster)):
+    for name in reversed(await seen.names(cluster)):
         if DESCRIPTION in await seen.names(f"{cluster}/{name}"):
             first = await read(seen, cluster, name, key)
             if first.time <= time:

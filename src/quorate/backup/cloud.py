@@ -69,13 +69,13 @@ async def foresee(site: Site, hosts: Hosts, scratch: Scratch, found: Comparison,
 
 
 async def correct(site: Site, scratch: Scratch, prospect: Prospect) -> None:
-    """Changes the restored data in the second server, and notes the remaining differences."""
+    """Changes the restored data in the temporary MariaDB, and notes the remaining differences."""
     await Sql(scratch.host, scratch.socket).run("\n".join(each.statements for each in prospect.corrections))
     pending.add(site.folder, prospect.differences)
 
 
 async def correct_credentials(site: Site, scratch: Scratch, target: Target, chosen: Backup, key: bytes) -> list[str]:
-    """Encrypts Identity's credentials in the second server with the current key. Returns those without a known key."""
+    """Encrypts Identity's restored credentials with the current key. Returns those without a known key."""
     name = next(each.secret for each in site.design.keys if each.name == CREDENTIALS)
     earlier = settings.versions(target, chosen.cluster, f"secrets/{name}", key, chosen.name)
     return await credentials.encrypt_again(Sql(scratch.host, scratch.socket), KeyRing.parse(site.secret(name)), earlier)

@@ -2,12 +2,13 @@
 
 from quorate.backup import images, site_settings
 from quorate.backup.catalogue import Backup
-from quorate.backup.images import Store
+from quorate.backup.signed import archive
 from quorate.backup.targets import Target
 from quorate.errors import QuorateError
 from quorate.hosts import Hosts
 from quorate.hosts.ssh import Host
 from quorate.live import active_on
+from quorate.node.backups.stored_images import Store, prune
 from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Progress
 from quorate.services.database import mariadb
@@ -37,7 +38,7 @@ async def _prune(target: Target, cluster: str, key: bytes, shown: Progress) -> N
     """Deletes images that no backup needs. A failure doesn't matter for the new backup."""
     with shown.phase("Delete images that no backup needs") as say:
         try:
-            if deleted := await images.prune(target, cluster, key):
+            if deleted := await prune(archive(target, cluster, key)):
                 say(f"deleted: {deleted}")
         except QuorateError as error:
             say(str(error))
@@ -63,8 +64,7 @@ async def restore_images(site: Site, target: Target, key: bytes, shown: Progress
 async def _listed(site: Site, hosts: Hosts) -> list[str]:
     """The IDs of the images that the running database lists."""
     active = await active_on(hosts, site.design, mariadb.NAME)
-    command = (*CLIENT, "--skip-column-names", "--batch", "--execute")
-    return (await (await hosts.host(active)).run(*command, IMAGES)).stdout.split()
+    return (await (await hosts.host(active)).run(*CLIENT, "--execute", IMAGES)).stdout.split()
 
 
 def _has_images(site: Site) -> bool:

@@ -1,15 +1,47 @@
-"""Messages for failures on a node. The programs there write the reason to stderr, without a traceback."""
+"""Runs the programs of backups on a host, and explains their failures. They write the reason to stderr."""
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
+from typing import Any
 
+from quorate import node
 from quorate.errors import HostError
+from quorate.hosts import streams
 from quorate.hosts.errors import CommandFailed, last_lines
 from quorate.hosts.ssh import Host
 from quorate.node.backups.backup import PROGRAMS
+from quorate.node.backups.programs import Request, Runner, Stream
+from quorate.node.shared.errors import Failed
 
 MISSING = "not installed: "
 INSTALL = "Write `backup: {to: FOLDER}` under `services: database:` in the cluster file, and run `quorate apply`."
+
+
+class ProgramFailed(HostError, Failed):
+    """A program has told why it failed. The connection is good."""
+
+
+class OverSsh(Runner):
+    """Runs programs on another host. Raises HostError."""
+
+    def __init__(self, host: Host) -> None:
+        self.host, self.name = host, host.name
+
+    @contextlib.asynccontextmanager
+    async def stream(self, program: str, request: Request, patience: float) -> AsyncIterator[Stream]:
+        """See `Runner`. `patience`: seconds without progress."""
+        with explained(self.host):
+            async with streams.stream(self.host, node.program(f"backups/{program}"), request, patience) as running:
+                yield running
+
+    async def ask(self, program: str, request: Request, timeout: float = 60) -> Any:
+        """See `Runner`."""
+        with explained(self.host):
+            return await self.host.python(node.program(f"backups/{program}"), request, timeout=timeout)
+
+    def failed(self, reason: str) -> Failed:
+        """See `Runner`."""
+        return ProgramFailed(reason, where=self.name, todo="Run the same command again.")
 
 
 async def missing_programs(host: Host) -> list[str]:
@@ -33,6 +65,6 @@ def explained(host: Host) -> Iterator[None]:
             ) from None
         if not reason or "Traceback" in reason:
             raise
-        raise HostError(
+        raise ProgramFailed(
             last_lines(reason), where=host.name, todo="Solve this, then run the same command again."
         ) from None

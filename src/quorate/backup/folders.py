@@ -7,12 +7,13 @@ import asyncio
 import contextlib
 import os
 import threading
+import time
 from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any, TypeVar
 
-from quorate.backup.targets import INCOMPLETE, IO_TIMEOUT, PIECE, Stalled, Target, TargetFailed
-from quorate.node.backups.rclone import PARTIAL
+from quorate.backup.targets import INCOMPLETE, Stalled, TargetFailed
+from quorate.node.backups.targets import PARTIAL, PIECE, Target, Write
 
 T = TypeVar("T")
 
@@ -22,19 +23,18 @@ class Folder(Target):
 
     folder: Path
 
-    def __init__(self, folder: Path, patience: float = IO_TIMEOUT) -> None:
-        super().__init__(folder, patience)
+    async def names(self, path: str, days: int = 0) -> list[str]:
+        """See `Target`."""
 
-    async def names(self, path: str) -> list[str]:
-        """The names in a folder, sorted. Empty if it doesn't exist."""
+        def is_wanted(file: Path) -> bool:
+            return not days or (file.is_file() and time.time() - file.stat().st_mtime > days * 86400)
+
         try:
-            return await self.do(lambda: sorted(each.name for each in (self.folder / path).iterdir()))
+            return await self.do(
+                lambda: sorted(each.name for each in filter(is_wanted, (self.folder / path).iterdir()))
+            )
         except FileNotFoundError:
             return []
-
-    async def read(self, path: str) -> bytes:
-        """The content of a small file. Raises FileNotFoundError."""
-        return await self.do((self.folder / path).read_bytes)
 
     async def size(self, path: str) -> int:
         """The size of a file. Raises FileNotFoundError."""
@@ -48,7 +48,7 @@ class Folder(Target):
                 yield piece
 
     @contextlib.asynccontextmanager
-    async def writing(self, path: str) -> AsyncIterator["Writer"]:
+    async def writing(self, path: str) -> AsyncIterator[Write]:
         """Creates a file with its folders. It appears under its name only if the context ends without an error."""
         final = self.folder / path
         partial = final.with_name(final.name + PARTIAL)
@@ -57,6 +57,11 @@ class Folder(Target):
             final.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
             descriptor = os.open(partial, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
             return open(descriptor, "wb", buffering=0)  # noqa: PTH123
+
+        def write(piece: bytes) -> None:
+            view = memoryview(piece)
+            while view:
+                view = view[file.write(view) :]
 
         def complete() -> None:
             os.fsync(file.fileno())
@@ -68,7 +73,7 @@ class Folder(Target):
 
         file = await self.do(create)
         try:
-            yield Writer(self, file)
+            yield lambda piece: self.do(write, piece)
             await self.do(complete)
         except BaseException as error:
             if not isinstance(error, Stalled):  # else this would hang, too
@@ -116,20 +121,3 @@ class Folder(Target):
                 means=INCOMPLETE,
                 todo="Solve this, or name another folder. Then run the command again.",
             ) from None
-
-
-class Writer:
-    """A new file."""
-
-    def __init__(self, target: Folder, file: Any) -> None:
-        self._target, self._file = target, file
-
-    async def write(self, piece: bytes) -> None:
-        """Appends a piece."""
-
-        def write() -> None:
-            view = memoryview(piece)
-            while view:
-                view = view[self._file.write(view) :]
-
-        await self._target.do(write)

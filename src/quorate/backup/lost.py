@@ -36,7 +36,7 @@ def choose(found: Mapping[str, Backup | Unusable], running: Sequence[int], where
             raise each  # it may be the last one of the lost hosts
     if not candidates:
         raise Unusable(
-            "there is no backup of an earlier server",
+            "there is no backup of an earlier database",
             where=where,
             means="All backups are of the running database.",
             todo="Name the moment to restore: `--at TIME`.",

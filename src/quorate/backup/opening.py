@@ -1,18 +1,20 @@
 """The place for backups that a command uses: `--to` or `--from`, else that of the cluster file."""
 
 import shlex
+import shutil
 from pathlib import Path
 
 from cryptography.hazmat.primitives import serialization
 
 from quorate.backup.folders import Folder
 from quorate.backup.remotes import Remote
-from quorate.backup.targets import Target, Url
+from quorate.backup.targets import Target
 from quorate.cluster.keys import backup_places
 from quorate.cluster.keys.backup_places import Place
 from quorate.credentials.secrets import Secrets
 from quorate.errors import InputError
 from quorate.node.backups import rclone
+from quorate.node.backups.targets import Url
 from quorate.services.blocks import backup_target
 from quorate.services.blocks.backup_target import SSH_HOSTS, SSH_KEY
 from quorate.site import Site
@@ -40,14 +42,12 @@ def open_target(site: Site, written: str | None = None) -> Target:
         options[option] = _credential(secrets, secret)
     if place.kind == "ssh":
         _require_ssh_files(secrets, place)
+    if not shutil.which("rclone"):
+        todo = "Install it, for example: apt-get install rclone"
+        raise InputError("this target needs rclone on this machine", where=to, todo=todo)
     site.enter()
-    return Remote(
-        Url(to),
-        place.path,
-        rclone.environment(options, str(secrets.folder.absolute())),
-        is_atomic=place.kind == "s3",
-        hint=lambda reason: _hint(secrets, place, reason),
-    )
+    environment = rclone.environment(options, str(secrets.folder.absolute()))
+    return Remote(Url(to), place.path, environment, lambda reason: _hint(secrets, place, reason))
 
 
 def _credential(secrets: Secrets, name: str) -> str:
@@ -58,7 +58,7 @@ def _credential(secrets: Secrets, name: str) -> str:
 
 
 def _require_ssh_files(secrets: Secrets, place: Place) -> None:
-    """The key is created here, but only the user can say which server is the right one."""
+    """The key is created here, but only the user can say which machine is the right one."""
     secrets.create([SSH_KEY])
     secrets.read(SSH_KEY)
     hosts = secrets.folder / SSH_HOSTS
@@ -67,9 +67,9 @@ def _require_ssh_files(secrets: Secrets, place: Place) -> None:
         raise InputError(
             f"the host keys of {place.host} are missing",
             where=str(hosts),
-            means="Another server could pretend to be this one.",
+            means="Another machine could pretend to be this one.",
             todo=f"Run `ssh-keyscan -p {place.port} {place.host} > {file}`. Then compare the fingerprints with "
-            f"those of the server: `ssh-keygen -l -f {file}`.",
+            f"those on that machine: `ssh-keygen -l -f {file}`.",
         )
 
 
@@ -80,7 +80,7 @@ def _hint(secrets: Secrets, place: Place, reason: str) -> str:
     if "knownhosts:" in reason:
         return (
             f"{place.host} has another host key than in {secrets.folder / SSH_HOSTS}. If its keys were changed, delete "
-            "that file and run the command again. Otherwise another server may pretend to be this one."
+            "that file and run the command again. Otherwise another machine may pretend to be this one."
         )
     return ""
 

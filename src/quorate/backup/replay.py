@@ -1,30 +1,28 @@
-"""Repeats the changes after a backup in a second server, until a moment between two backups.
+"""Repeats the changes after a backup in a temporary MariaDB, until a moment between two backups.
 
-They come from the running server, which has all of them. Where it has deleted them, or is lost itself, they come from
+They come from the running MariaDB, which has all of them. Where it has deleted them, or is lost itself, they come from
 the target. In a Galera cluster they come from any server that has them.
 """
 
 import contextlib
-import hashlib
 from collections.abc import AsyncGenerator, Callable, Sequence
 from dataclasses import dataclass
 
-from quorate import node
 from quorate.backup import catalogue, logs, lost
 from quorate.backup.catalogue import Backup, moment
-from quorate.backup.failures import explained
-from quorate.backup.logs import Running
+from quorate.backup.failures import OverSsh
 from quorate.backup.scratch import Scratch
 from quorate.backup.signed import Unusable
 from quorate.backup.targets import Target
 from quorate.credentials import age
 from quorate.credentials.handover import Handover
 from quorate.errors import HostError
-from quorate.hosts.streams import stream
-from quorate.node.backups.changes import Log, Position, Segment, spans
+from quorate.node.backups.archive import checked, sealed
+from quorate.node.backups.changes import Log, Position, Segment, since, spans
+from quorate.node.backups.programs import STALLED
+from quorate.node.backups.stored_logs import Running, locate
 from quorate.progress import Progress, Say
 
-PROGRAM = node.program("backups/replay")
 LONGEST = 3600.0
 """Seconds for the changes of one log."""
 
@@ -68,7 +66,7 @@ async def steps(target: Target, backup: Backup, key: bytes, servers: Sequence[Ru
             return found + rest
     if known.time >= until:
         return found
-    if there := await logs.locate(servers, known.end(backup)):  # another server has copied the last changes
+    if there := await locate(servers, known.end):  # another server has copied the last changes
         return found + (_rest([there[0]], there[1], key, until) or [])
     raise Unusable(
         f"the changes after {moment(known.time)} are missing",
@@ -84,7 +82,7 @@ def _rest(servers: Sequence[Running], position: Position, key: bytes, until: flo
     A new log of a Galera cluster's server may begin with older changes, see `spans`.
     """
     for server in servers:
-        if (found := server.since(position)) is not None:
+        if (found := since(server.logs, position)) is not None:
             missing = [each for each in spans(position, found, 0) if server.has_marks or each[0].created < until]
             return [_of_server(server, log, start, key) for log, start, _ in missing]
     return None
@@ -99,9 +97,9 @@ async def restore(
     servers: Sequence[Running] = (),
     until: float | None = None,
 ) -> None:
-    """Restores a backup into a second server, and the changes until a moment. Raises HostError, Unusable."""
+    """Restores a backup into a temporary MariaDB, and the changes until a moment. Raises HostError, Unusable."""
     changes = await steps(target, backup, key, servers, until) if until else []
-    with progress.phase(f"Restore {backup.name} into a second server on {scratch.host.name}"):
+    with progress.phase(f"Restore {backup.name} into a temporary MariaDB on {scratch.host.name}"):
         await scratch.fill(target, backup, key)
     if until:
         with progress.phase("Repeat the changes after it") as say:
@@ -121,7 +119,7 @@ async def replay(scratch: Scratch, changes: list[Step], key: bytes, until: float
 async def _replay(scratch: Scratch, changes: list[Step], key: bytes, until: float, say: Say) -> None:
     own = age.new()
     request = {**scratch.request("replay"), "key": own.decode(), "until": until}
-    async with stream(scratch.host, PROGRAM, request, LONGEST) as running:
+    async with OverSsh(scratch.host).stream("replay", request, LONGEST) as running:
         for number, step in enumerate(changes, 1):
             if len(changes) > 1:
                 say(f"{step.log}, {number} of {len(changes)}")
@@ -136,27 +134,20 @@ async def _replay(scratch: Scratch, changes: list[Step], key: bytes, until: floa
             if not await running.write(b"0\n"):
                 break
         await running.write(b"\n")
-        with explained(scratch.host):
-            await running.finish()
+        await running.finish()
 
 
 def _of_server(server: Running, log: Log, start: int, key: bytes) -> Step:
-    return Step(log.log, lambda: logs.read(server, log, start, key))
+    request = sealed(server.part(log, start), age.public(key))
+    return Step(log.log, lambda: server.runner.output("logs", request, STALLED, {}))
 
 
 def _of_target(target: Target, backup: Backup, part: Segment) -> Step:
-    async def read() -> AsyncGenerator[bytes, None]:
-        path, hash_ = f"{backup.path}/{part.name}", hashlib.sha256()
-        with contextlib.suppress(FileNotFoundError):
-            async for piece in target.pieces(path):
-                hash_.update(piece)
-                yield piece
-        if hash_.hexdigest() != part.sha256:
-            raise Unusable(
-                "this part of the changes is damaged or missing",
-                where=str(target.folder / path),
-                means="Nothing was restored.",
-                todo=f"Restore an earlier moment, before {part.log}.",
-            )
-
-    return Step(part.log, read)
+    path = f"{backup.path}/{part.name}"
+    damaged = Unusable(
+        "this part of the changes is damaged or missing",
+        where=str(target.folder / path),
+        means="Nothing was restored.",
+        todo=f"Restore an earlier moment, before {part.log}.",
+    )
+    return Step(part.log, lambda: checked(target, path, part.sha256, damaged))

@@ -1,4 +1,4 @@
-"""A restore from beginning to end: the second server, the exchange, and what must follow it."""
+"""A restore from beginning to end: the temporary MariaDB, the exchange, and what must follow it."""
 
 import asyncio
 import contextlib
@@ -9,20 +9,23 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from quorate.backup import catalogue, cloud, extras, logs, lost, replay, selection
-from quorate.backup.catalogue import Backup
+from quorate.backup.catalogue import Backup, Unusable
 from quorate.backup.cloud import Prospect
-from quorate.backup.logs import Running
+from quorate.backup.failures import OverSsh
+from quorate.backup.opening import open_target
 from quorate.backup.scratch import Comparison, Scratch
 from quorate.backup.selection import Selection
-from quorate.backup.site import RESTORING, SCRATCH, beside, choose, running_servers
+from quorate.backup.site import RESTORING, SCRATCH, alone, beside, choose, key_of, running_servers
 from quorate.backup.targets import Target
 from quorate.errors import HostError, QuorateError, Refused
 from quorate.hosts import Hosts
 from quorate.live import active_on
+from quorate.node.backups.stored_logs import Running, enrol
 from quorate.progress import Progress
 from quorate.reconcile import credentials, restored_accounts
 from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.site import Site
+from quorate.site.locks import only_one
 
 
 class Operator(Protocol):
@@ -43,13 +46,24 @@ async def usable(target: Target, cluster: str, key: bytes) -> list[Backup]:
     return [each for each in (await catalogue.read_all(target, cluster, key)).values() if isinstance(each, Backup)]
 
 
-async def last(site: Site, target: Target, name: str | None, key: bytes) -> tuple[Backup, float]:
-    """This backup, or the last one of lost hosts; and the time until which its changes were copied."""
-    if name:
-        chosen = await choose(site, target, name, key)
-        return chosen, (await logs.copied(target, chosen, key)).time
-    async with site.hosts() as hosts:
-        return await replay.last(target, site.cluster.name, key, await running_servers(hosts, site))
+def plan(
+    site: Site, source: str | None, name: str | None, until: float | None, shown: Progress, *, is_last: bool = False
+) -> "Restoring":
+    """Chooses the backup (`site.choose`), and changes nothing. Raises InputError, Unusable.
+
+    `is_last`: with all changes that were copied after it; without a name, the last backup of lost hosts.
+    """
+
+    async def chosen() -> tuple[Backup, float | None]:
+        if is_last and not name:
+            async with site.hosts() as hosts:
+                return await replay.last(target, site.cluster.name, key, await running_servers(hosts, site))
+        found = await choose(site, target, name, key, until)
+        return found, (await logs.copied(target, found, key)).time if is_last else until
+
+    target, key = open_target(site, source), key_of(site)
+    site.enter()
+    return Restoring(site, target, key, *asyncio.run(chosen()), shown)
 
 
 @dataclass(frozen=True)
@@ -64,15 +78,35 @@ class Restoring:
     """With all changes that began before this moment, in seconds since 1970. None: exactly the backup."""
     shown: Progress
 
-    async def inspect(self) -> Scratch:
-        """Leaves the second server running."""
-        async with self.site.hosts() as hosts:
-            scratch = Scratch(await hosts.host(await beside(hosts, self.site)), SOCKET, SCRATCH)
-            await self._fill(hosts, scratch)
-        return scratch
+    def left_out(self) -> tuple[float | None, list[Backup]]:
+        """Until when the target has later changes, if it has any; and all backups.
+
+        After the loss of all hosts, an operator may not know that the latest backup alone lacks data.
+        """
+        until = None
+        with contextlib.suppress(Unusable):
+            copied = asyncio.run(logs.copied(self.target, self.chosen, self.key))
+            until = copied.time if copied.parts else None
+        return until, asyncio.run(usable(self.target, self.chosen.cluster, self.key))
+
+    def inspect(self) -> Scratch:
+        """Leaves the temporary MariaDB running."""
+
+        async def work() -> Scratch:
+            async with self.site.hosts() as hosts:
+                scratch = Scratch(await hosts.host(await beside(hosts, self.site)), SOCKET, SCRATCH)
+                await self._fill(hosts, scratch)
+            return scratch
+
+        with alone(self.site):
+            return asyncio.run(work())
 
     def replace(self, databases: Sequence[str], tables: Sequence[tuple[str, str]], operator: Operator) -> None:
         """Shows what differs, asks, and replaces these databases or tables; all databases if there are none."""
+        with alone(self.site), only_one(self.site):
+            self._replace(databases, tables, operator)
+
+    def _replace(self, databases: Sequence[str], tables: Sequence[tuple[str, str]], operator: Operator) -> None:
         node, found = asyncio.run(self._prepare())
         chosen = dataclasses.replace(self.chosen, time=self.until or self.chosen.time)
         try:
@@ -116,7 +150,7 @@ class Restoring:
             )
 
     async def _fill(self, hosts: Hosts, scratch: Scratch) -> None:
-        """Restores the backup, and the changes after it, into a second server."""
+        """Restores the backup, and the changes after it, into a temporary MariaDB."""
         servers: list[Running] = []
         if self.until:
             with contextlib.suppress(HostError):  # the target may have all changes
@@ -175,9 +209,9 @@ class Restoring:
         """From now on, new backups can replace those of the restored installation."""
         backups = await usable(self.target, self.chosen.cluster, self.key)
         async with self.site.hosts() as hosts:
-            host = await hosts.host(node)
-            origin = lost.installation(self.chosen, backups, await logs.enrol(host, SOCKET))
-            await logs.enrol(host, SOCKET, (origin, *self.chosen.installations[1:]))
+            runner = OverSsh(await hosts.host(node))
+            origin = lost.installation(self.chosen, backups, await enrol(runner, SOCKET))
+            await enrol(runner, SOCKET, (origin, *self.chosen.installations[1:]))
 
     async def _restart_services(self, node: str, before: str) -> None:
         """Restarts the services that would reject all clients, because their own accounts were replaced."""

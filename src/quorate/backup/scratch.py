@@ -1,28 +1,24 @@
-"""A second database server on a node, with the data of a backup.
+"""A temporary MariaDB on a node, with the data of a backup.
 
-`node/backups/scratch.py` runs it there, and `node/backups/exchange.py` moves data from it into the running server.
+`node/backups/scratch.py` runs it there, and `node/backups/exchange.py` moves data from it into the running MariaDB.
 """
 
 import contextlib
-import hashlib
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
-from quorate import node
-from quorate.backup.catalogue import DATA, Backup, Rows, Unusable
-from quorate.backup.failures import explained
+from quorate.backup.catalogue import Backup, Rows
+from quorate.backup.failures import OverSsh
+from quorate.backup.signed import archive
 from quorate.backup.targets import Target
 from quorate.credentials import age
 from quorate.credentials.handover import Handover
 from quorate.errors import HostError
 from quorate.hosts.ssh import Host
-from quorate.hosts.streams import LONGEST, stream
+from quorate.hosts.streams import LONGEST
+from quorate.node.backups.verification import Temporary
 from quorate.services.declaration import Table
-
-EXCHANGE = node.program("backups/exchange")
-STALLED = 300.0
-"""Seconds without progress on the node."""
 
 
 @dataclass(frozen=True)
@@ -48,7 +44,7 @@ class Comparison:
 
 @dataclass(frozen=True)
 class Scratch:
-    """The second server on a host."""
+    """The temporary MariaDB on a host."""
 
     host: Host
     live: str
@@ -58,34 +54,15 @@ class Scratch:
 
     @property
     def socket(self) -> str:
-        """The socket of the second server."""
+        """The socket of the temporary MariaDB."""
         return f"{self.folder}/socket"
 
     async def fill(self, target: Target, backup: Backup, key: bytes) -> None:
         """Restores a backup and starts the server. Deletes what an earlier call has left. Raises Unusable."""
-        own = age.new()
-        request = {**self.request("unpack"), "key": own.decode(), "used": backup.used}
-        file = Handover(key, own)
-        hash_ = hashlib.sha256()
-        try:
-            async with stream(self.host, node.program("backups/scratch"), request, STALLED) as running:
-                is_sent = True
-                async for piece in target.pieces(f"{backup.path}/{DATA}"):
-                    hash_.update(piece)
-                    if not (is_sent := await running.write(file.convert(piece))):
-                        break
-                try:
-                    with explained(self.host):
-                        await running.finish()
-                finally:  # the checksum explains other errors
-                    if is_sent and hash_.hexdigest() != backup.sha256:
-                        raise Unusable(
-                            "this backup is damaged: its checksum is wrong",
-                            where=str(target.folder / backup.path),
-                            means="Nothing was restored.",
-                            todo="Use another backup, and check the disk that has this one.",
-                        )
-            await self._do("start")
+        own, backups = age.new(), archive(target, backup.cluster, key)
+        try:  # without a reserve: a restore may need all space
+            await self._temporary.unpack(backups, asdict(backup), own.decode(), Handover(key, own).convert, 0)
+            await self._temporary.do("start")
         except BaseException:
             with contextlib.suppress(HostError):
                 await self.clear()
@@ -93,12 +70,17 @@ class Scratch:
 
     async def clear(self) -> bool:
         """Stops the server and deletes its data. Whether there was any."""
-        return bool((await self._do("clear"))["existed"])
+        return bool((await self._temporary.do("clear"))["existed"])
 
     async def check(self, backup: Backup) -> tuple[Rows, list[str]]:
         """Checks all tables, and compares their rows with those at the time of the backup. Returns what is wrong."""
-        found = await self._do("check", rows=backup.rows)
+        found = await self._temporary.do("check", rows=backup.rows)
         return found["rows"], found["bad"]
+
+    async def verify(self, target: Target, backup: Backup, key: bytes) -> Rows:
+        """Restores a backup, checks it, and deletes the data again. Returns its tables. Raises Unusable."""
+        own, backups = age.new(), archive(target, backup.cluster, key)
+        return await self._temporary.verify(backups, backup.name, own.decode(), Handover(key, own).convert)
 
     async def compare(self) -> Comparison:
         """Compares the backup with the data in use."""
@@ -132,12 +114,9 @@ class Scratch:
         """The beginning of a request to a program on the node."""
         return {"do": action, "folder": self.folder, "user": self.user, "socket": self.live}
 
-    async def _do(self, action: str, **details: object) -> Any:
-        return await self._ask(node.program("backups/scratch"), {**self.request(action), **details})
+    @property
+    def _temporary(self) -> Temporary:
+        return Temporary(OverSsh(self.host), {"folder": self.folder, "user": self.user})
 
     async def _exchange(self, action: str, **details: object) -> Any:
-        return await self._ask(EXCHANGE, {**self.request(action), **details})
-
-    async def _ask(self, program: str, request: dict[str, Any]) -> Any:
-        with explained(self.host):
-            return await self.host.python(program, request, timeout=LONGEST)
+        return await OverSsh(self.host).ask("exchange", {**self.request(action), **details}, LONGEST)

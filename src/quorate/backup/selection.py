@@ -13,7 +13,7 @@ from quorate.cluster.findings import suggestion
 from quorate.errors import InputError, Refused
 from quorate.services.declaration import Table
 
-COPY = "Restore into a second server with `--into scratch`, and copy the rows that you need."
+COPY = "Restore into a temporary MariaDB with `--into scratch`, and copy the rows that you need."
 
 
 @dataclass(frozen=True)

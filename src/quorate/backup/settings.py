@@ -16,13 +16,15 @@ from pathlib import Path
 
 import pyrage
 
-from quorate.backup.signed import ANOTHER, Unusable, seal, unseal
+from quorate.backup.signed import Unusable, keys
 from quorate.backup.targets import Target
 from quorate.credentials import age
 from quorate.errors import InputError
 from quorate.lab import saved
+from quorate.node.backups.signatures import ANOTHER
+from quorate.node.backups.stored_images import SETTINGS
 
-DATA, DESCRIPTION = "settings.age", "settings.json"
+DATA, DESCRIPTION = "settings.age", SETTINGS
 SUFFIX = ".settings"
 """`CLUSTER.settings/TIME/` has the archives for scheduled backups, one for each change."""
 LEFT_OUT = ("backups", "drills", "lab", "lab.new", "lab.old", saved.FOLDER)
@@ -43,10 +45,9 @@ async def save(
     `own` has more files by their paths beside the cluster file.
     """
     data = pyrage.encrypt(_pack(file, folder, found, own or {}), [pyrage.x25519.Recipient.from_str(age.public(key))])
-    async with target.writing(f"{path}/{DATA}") as writer:
-        await writer.write(data)
-    async with target.writing(f"{path}/{DESCRIPTION}") as writer:
-        await writer.write(seal({"path": path, "sha256": hashlib.sha256(data).hexdigest()}, key))
+    about = keys(key).seal({"path": path, "sha256": hashlib.sha256(data).hexdigest()})
+    await target.write(f"{path}/{DATA}", data)
+    await target.write(f"{path}/{DESCRIPTION}", about)
 
 
 def fingerprint(file: Path, folder: Path, own: Mapping[str, bytes]) -> str:
@@ -106,7 +107,7 @@ async def restore(target: Target, path: str, into: Path, key: bytes) -> list[Pat
 async def _read(target: Target, path: str, key: bytes) -> bytes:
     where = str(target.folder / path)
     try:
-        about = unseal(await target.read(f"{path}/{DESCRIPTION}"), key, where)
+        about = keys(key).unseal(await target.read(f"{path}/{DESCRIPTION}"), where, by_schedule=False)
         data = await target.read(f"{path}/{DATA}")
     except FileNotFoundError:
         raise Unusable("this backup doesn't have the cluster file", where=where, todo=ANOTHER) from None

@@ -12,13 +12,14 @@ from quorate.credentials import age
 from quorate.errors import HostError, InputError
 from quorate.hosts import Hosts
 from quorate.live import active_on, read
+from quorate.node.backups.stored_logs import Running
 from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.site import Site
 from quorate.site.locks import locked
 
 KEY = "backup-key"
 SCRATCH, RESTORING, VERIFYING = (f"/var/lib/quorate/{name}" for name in ("scratch", "restoring", "verifying"))
-"""Folders of second servers, on the database's hosts."""
+"""The folders for a temporary MariaDB, on the database's hosts."""
 
 
 def open_site(file: Path) -> Site:
@@ -72,7 +73,7 @@ async def source_of(hosts: Hosts, site: Site) -> str:
 
 
 async def beside(hosts: Hosts, site: Site) -> str:
-    """A host of the database, if possible one without the running server."""
+    """A host of the database, if possible one without the running MariaDB."""
     state = await read(hosts, site.design)
     reachable = [name for name in hosts_of(site) if state.nodes[name].reachable]
     if not reachable:
@@ -85,13 +86,13 @@ def alone(site: Site) -> contextlib.AbstractContextManager[None]:
     return locked(site, "backup.lock", "backup, verification or restore")
 
 
-async def running_servers(hosts: Hosts, site: Site) -> list[binary_logs.Running]:
-    """The running server and its logs; in a Galera cluster, all that answer. Raises HostError if there is none.
+async def running_servers(hosts: Hosts, site: Site) -> list[Running]:
+    """The running MariaDB and its logs; in a Galera cluster, all that answer. Raises HostError if there is none.
 
     Asks the hosts of the database alone, as this runs every minute.
     """
 
-    async def ask(name: str) -> binary_logs.Running | None:
+    async def ask(name: str) -> Running | None:
         with contextlib.suppress(HostError):
             return await binary_logs.running(await hosts.host(name), SOCKET)
         return None

@@ -126,7 +126,7 @@ def test_one_host_at_a_time_makes_a_backup(site: Site, pair: Pair) -> None:
     begun = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() - 60))
     folder = site.path.parent / "vault" / "lab" / begun
     folder.mkdir(parents=True)
-    resign(site, folder / "begun.json", {"name": begun, "host": "b", "signature": ""})
+    resign(site, folder / "begun.json", {"name": begun, "host": "b"})
     assert a.tick() == ""
     assert asyncio.run(target.names("lab")) == [begun]
     a = node_of(site, pair, "a", b=f"127.0.0.1:{free_port()}")
@@ -148,7 +148,7 @@ def test_an_operator_copies_and_restores_from_any_server(site: Site, pair: Pair,
         async with scratch_of(sshd, pair.a) as scratch:
             await replay.last(target, "lab", key, [await logs.running(scratch.host, scratch.live)])
 
-    with pytest.raises(Unusable, match="there is no backup of an earlier server"):
+    with pytest.raises(Unusable, match="there is no backup of an earlier database"):
         asyncio.run(last())
 
 

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import subprocess
+import time
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ from tests.unit.backup.conftest import scratch_of
 from tests.unit.hosts.conftest import Sshd
 
 from quorate.backup import logs, making
-from quorate.backup.catalogue import Backup, Unusable
+from quorate.backup.catalogue import Backup, Unusable, new_name
 from quorate.backup.logs import Copied, Gap
 from quorate.backup.targets import Target
 
@@ -67,12 +68,11 @@ def test_the_next_backup_completes_the_changes_of_the_last(
     assert asyncio.run(logs.copied(target, new, key)) == Copied((), new.time)
 
 
-def test_a_backup_in_the_same_second_replaces_no_other(
-    sshd: Sshd, server: Server, target: Target, key: bytes, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    first, second = "20270101T000000Z", "20270101T000001Z"
-    monkeypatch.setattr(making, "new_name", iter([first, first, second]).__next__)
-    assert [asyncio.run(backed_up(sshd, server, target, key)).name for _ in range(2)] == [first, second]
+def test_a_backup_in_the_same_second_replaces_no_other(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
+    taken = {new_name(time.time() + seconds) for seconds in range(2)}
+    for name in taken:
+        (target.folder / "lab" / name).mkdir(parents=True)
+    assert asyncio.run(backed_up(sshd, server, target, key)).name > max(taken)
 
 
 def test_a_gap_in_the_logs_is_a_failure(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
@@ -89,10 +89,11 @@ def test_a_gap_in_the_logs_is_a_failure(sshd: Sshd, server: Server, target: Targ
         asyncio.run(copied(sshd, server, target, made, key))
 
 
-def test_a_changed_list_is_refused(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
+def test_a_changed_list_is_reported_and_replaced(sshd: Sshd, server: Server, target: Target, key: bytes) -> None:
     made = asyncio.run(backed_up(sshd, server, target, key))
     asyncio.run(copied(sshd, server, target, made, key))
     path = target.folder / made.path / "logs.json"
     path.write_text(json.dumps({**json.loads(path.read_text()), "time": made.time + 9}))
     with pytest.raises(Unusable, match="was changed after it was made"):
         asyncio.run(copied(sshd, server, target, made, key))
+    assert asyncio.run(copied(sshd, server, target, made, key)).time != made.time + 9

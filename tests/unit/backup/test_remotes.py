@@ -102,8 +102,8 @@ def remote(request: pytest.FixtureRequest, tmp_path: Path) -> Remote:
 
 
 async def write(target: Target, path: str, content: bytes, error: Exception | None = None) -> None:
-    async with target.writing(path) as file:
-        await file.write(content)
+    async with target.writing(path) as append:
+        await append(content)
         if error:
             raise error
 
@@ -155,7 +155,7 @@ def test_only_the_right_ssh_server_is_used(tmp_path: Path, sshd: Sshd) -> None:
     hosts.write_text(hosts.read_text().replace("127.0.0.1", "127.0.0.2"))
     with pytest.raises(TargetFailed, match="key is unknown") as failed:
         asyncio.run(open_target(opened).names("small"))
-    assert "another server may pretend to be this one" in failed.value.todo
+    assert "another machine may pretend to be this one" in failed.value.todo
     hosts.unlink()
     with pytest.raises(InputError, match=r"the host keys of .* are missing") as missing:
         open_target(opened)
@@ -180,6 +180,7 @@ def test_a_missing_bucket_or_credential(tmp_path: Path, s3: str) -> None:
         open_target(opened)
 
 
+@pytest.mark.needs("rclone")
 def test_another_machine_is_one_in_the_lab_s_network(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Outside, its address may belong to a stranger."""
     entered: list[Path] = []

@@ -112,7 +112,7 @@ def test_everything_that_was_copied_from_a_lost_server_comes_back(
     asyncio.run(copy(sshd, server, target, made, key))
     server.ask("INSERT INTO keystone.project VALUES (11, 'later')")
 
-    with pytest.raises(Unusable, match="there is no backup of an earlier server"):
+    with pytest.raises(Unusable, match="there is no backup of an earlier database"):
         asyncio.run(last(sshd, server, target, key))
     next_second()
     with mariadb.running("--no-defaults", *options(), is_later=True) as new:
@@ -139,7 +139,7 @@ def test_deleted_logs_are_no_lost_server(sshd: Sshd, server: Server, target: Tar
     """Neither on the first hosts, nor on those in their place."""
     made = asyncio.run(backed_up(sshd, server, target, key))
     server.ask("RESET MASTER")
-    with pytest.raises(Unusable, match="there is no backup of an earlier server"):
+    with pytest.raises(Unusable, match="there is no backup of an earlier database"):
         asyncio.run(last(sshd, server, target, key))
     next_second()
     with mariadb.running("--no-defaults", *options(), is_later=True) as new:

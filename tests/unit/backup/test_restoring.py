@@ -12,10 +12,11 @@ from tests.unit.backup.conftest import ROWS, options, scratch_of
 from tests.unit.hosts.conftest import Sshd
 
 from quorate.backup import catalogue, making
-from quorate.backup.catalogue import DATA, DESCRIPTION, Backup, Unusable
+from quorate.backup.catalogue import Backup, Unusable
 from quorate.backup.targets import Target
 from quorate.credentials import age
 from quorate.errors import HostError
+from quorate.node.backups.archive import DATA, DESCRIPTION
 
 
 async def backed_up(sshd: Sshd, server: Server, target: Target, key: bytes) -> Backup:

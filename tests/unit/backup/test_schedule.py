@@ -21,11 +21,12 @@ from tests.unit.hosts.conftest import Sshd
 from quorate.backup import catalogue
 from quorate.backup.catalogue import Backup
 from quorate.backup.opening import open_target
-from quorate.backup.signed import Unusable, seal, unseal
+from quorate.backup.signed import Unusable, keys
 from quorate.backup.targets import Target
 from quorate.cluster.keys.backup_places import parse
 from quorate.credentials import age
 from quorate.node.backups import installations
+from quorate.node.backups.signatures import Keys
 from quorate.services.blocks.backup_schedule import FOLDER, LOGS_RESULT, PROGRAMS, RESULT, VERIFIED_RESULT
 from quorate.site import Site
 from quorate.steps.host.files import write
@@ -180,9 +181,8 @@ def test_deleting_in_s3_keeps_versions_and_ends_old_uploads(tmp_path: Path, s3: 
 
 
 def resign(site: Site, path: Path, content: dict[str, object]) -> None:
-    del content["signature"]
-    key = age.schedule_key(site.secrets.read("backup-key"))
-    path.write_text(json.dumps({**content, "signature": age.sign(key, json.dumps(content, sort_keys=True).encode())}))
+    content.pop("signature", None)
+    path.write_bytes(keys(site.secrets.read("backup-key")).seal(content, for_schedule=True))
 
 
 def test_nothing_happens_where_the_database_is_not_active(tmp_path: Path, site: Site) -> None:
@@ -202,14 +202,12 @@ def test_a_failure_is_reported_and_leaves_nothing(tmp_path: Path, site: Site, se
 
 def test_a_node_cannot_sign_for_the_operator(site: Site) -> None:
     key = site.secrets.read("backup-key")
-    text = seal({"a": 1}, key)
-    assert unseal(text, key, "") == {"a": 1}
-    content = json.loads(text)
-    del content["signature"]
-    content["signature"] = age.sign(age.schedule_key(key), json.dumps(content, sort_keys=True).encode())
+    operator, node = keys(key), Keys(age.public(key), age.schedule_key(key))
+    assert operator.unseal(operator.seal({"a": 1}), "", by_schedule=False) == {"a": 1}
+    assert node.opened(operator.seal({"a": 1})) == {}
     with pytest.raises(Unusable, match="was changed after it was made"):
-        unseal(json.dumps(content).encode(), key, "")
-    assert unseal(json.dumps(content).encode(), key, "", by_schedule=True) == {"a": 1}
+        operator.unseal(node.seal({"a": 1}), "", by_schedule=False)
+    assert operator.unseal(node.seal({"a": 1}), "") == {"a": 1}
 
 
 def test_a_node_gets_no_secret_key(site: Site) -> None:

@@ -15,8 +15,10 @@ from tests.unit.backup.test_schedule import Node
 
 from quorate.backup import images
 from quorate.backup.opening import open_target
+from quorate.backup.signed import archive
 from quorate.cluster.loading import load
 from quorate.design import work_out
+from quorate.node.backups import stored_images
 from quorate.services.blocks.backup_schedule import IMAGES_RESULT, IMAGES_TIMER
 from quorate.site import Site
 
@@ -50,7 +52,7 @@ class Glance(Node):
         return self.run()
 
     def listed(self, backup):
-        return asyncio.run(images.listed(self.target, "small", backup, self.key)) or {}
+        return asyncio.run(stored_images.listed(archive(self.target, "small", self.key), backup))
 
     def copies(self):
         return sorted(self.vault.glob("small.images/*"))
@@ -105,7 +107,9 @@ def test_the_schedule_and_the_operator_share_their_copies(node):
     assert node.run() == ""
     assert set(node.operate(images.save, DAYS[1], node.key, print)) == {FIRST, SECOND}
     shutil.rmtree(node.vault / "small" / DAYS[1])
-    assert asyncio.run(images.prune(node.target, "small", node.key)) == 0
+    for each in node.copies():
+        os.utime(each, (1e9, 1e9))
+    assert asyncio.run(stored_images.prune(archive(node.target, "small", node.key))) == 0
     assert len(node.copies()) == 2
 
 
@@ -143,9 +147,12 @@ def test_only_old_copies_without_a_backup_are_deleted(node):
     assert node.run_later() == ""
     assert node.copies() == [first, second, running]
     node.add_backup(DAYS[2])
-    (node.vault / "small" / DAYS[0] / "images-scheduled.json").write_text("{")
-    assert "is damaged, so no old image is deleted" in node.run_later()
-    assert first.exists()
+    (node.vault / "small" / "README").touch()  # isn't a backup
+    listed = node.vault / "small" / DAYS[0] / "images-scheduled.json"
+    for damaged in (json.dumps(json.loads(listed.read_text()) | {"images": {}}), "{"):
+        listed.write_text(damaged)
+        assert "is damaged, so no old image is deleted" in node.run_later()
+        assert first.exists()
     shutil.rmtree(node.vault / "small" / DAYS[0])
     assert node.run() == ""
     assert node.copies() == [second, running]

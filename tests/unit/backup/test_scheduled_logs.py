@@ -134,7 +134,7 @@ def test_a_list_that_was_changed_or_half_replaced(tmp_path: Path, site: Site, se
     path.write_text(path.read_text().replace(before.parts[0].sha256, "0" * 64))
     with pytest.raises(Unusable, match="was changed after it was made"):
         backups(site)
-    assert node.copy_changes() == ""  # from the backup on, as the server still has all changes
+    assert "was changed after it was made" in node.copy_changes()  # and copied again, as MariaDB has all changes
     [(_, renewed)] = backups(site)
     assert [each.end for each in renewed.parts] == [before.parts[0].end]
     assert renewed.parts[0].name != before.parts[0].name

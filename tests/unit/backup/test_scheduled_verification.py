@@ -59,24 +59,26 @@ def test_one_backup_is_verified_each_week(tmp_path, site, server, sshd):
 @pytest.mark.parametrize(
     ("damage", "message"),
     [
-        ("os.truncate(data, made['size'] - 1)", "can't be restored: its checksum is wrong"),
-        ("os.pwrite(os.open(data, os.O_WRONLY), bytes(9), 999)", "can't be restored: "),
-        ("os.unlink(data)", "the target can't be used"),
+        ("os.truncate(data, made['size'] - 1)", "this backup is truncated"),
+        ("os.pwrite(os.open(data, os.O_WRONLY), bytes(9), 999)", "its checksum is wrong"),
+        ("os.unlink(data)", "it has 0 bytes"),
+        ("made['signature'] = ''", "was changed after it was made"),
         ("made['rows'] = {'keystone': {'user': 4}}", "keystone.user has 3 rows instead of 4"),
-        ("made['used'] = 1 << 60", "MiB of free space"),
+        ("made['used'] = 1 << 60", "MiB must stay free"),
     ],
 )
 def test_a_failure_is_reported_and_leaves_no_data(tmp_path, site, server, damage, message):
     node = Node(tmp_path / "a", site, server.socket)
     node.path(f"{PROGRAMS}/damaging.py").write_text(f"""\
-import os, sys
+import os, pathlib, sys
 sys.path.insert(0, "{node.path(node_programs.FOLDER)}")
 from quorate.node.backups import scheduled_backup
-def make(*arguments, real=scheduled_backup.make):
-    made = real(*arguments)
-    data = os.path.join({str(tmp_path)!r}, "vault/small", made["name"], "database.age")
+async def make(schedule, name, keys, real=scheduled_backup.make):
+    await real(schedule, name, keys)
+    made = await schedule.archive.description(name)
+    data = os.path.join({str(tmp_path)!r}, "vault/small", name, "database.age")
     {damage}
-    return made
+    pathlib.Path(data).with_name("backup.json").write_bytes(schedule.archive.keys.seal(made))
 scheduled_backup.make = make
 scheduled_backup.main(*sys.argv[1:])
 """)

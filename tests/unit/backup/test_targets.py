@@ -14,8 +14,7 @@ from quorate.credentials import age
 
 
 async def write(target: Target, path: str) -> None:
-    async with target.writing(path) as file:
-        await file.write(b"content")
+    await target.write(path, b"content")
 
 
 def test_a_file_appears_complete(target: Target) -> None:

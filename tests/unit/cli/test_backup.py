@@ -2,18 +2,20 @@
 
 import hashlib
 import json
-from dataclasses import replace
+from dataclasses import asdict, replace
 from pathlib import Path
 
 import pytest
 from typer.testing import CliRunner, Result
 
 from quorate.backup import verified
-from quorate.backup.catalogue import DATA, DESCRIPTION, Backup, Unusable, describe
+from quorate.backup.catalogue import Backup, Unusable
+from quorate.backup.signed import keys
 from quorate.cli.main import commands
 from quorate.credentials.secrets import Secrets
 from quorate.design import unattended
 from quorate.errors import InputError
+from quorate.node.backups.archive import DATA, DESCRIPTION
 from quorate.services.database.mariadb import BACKUP_PACKAGES
 from quorate.site import Site
 
@@ -41,7 +43,7 @@ def file(tmp_path: Path) -> Path:
     for name in (MADE.name, "20270201T040000Z"):
         (to / "small" / name).mkdir(parents=True)
         (to / "small" / name / DATA).write_bytes(CONTENT)
-    (to / MADE.path / DESCRIPTION).write_bytes(describe(MADE, secrets.read("backup-key")))
+    (to / MADE.path / DESCRIPTION).write_bytes(keys(secrets.read("backup-key")).seal(asdict(MADE)))
     return path
 
 

@@ -1,31 +1,22 @@
 """`quorate backup`: protect the cloud's data against deletion and destruction."""
 
-import asyncio
 import dataclasses
+from collections.abc import Mapping
 from typing import Any
 
 import typer
 from rich.table import Table
 
 from quorate import terminal
-from quorate.backup import attempts, catalogue, routine, verified
-from quorate.backup.catalogue import Backup, Rows, Unusable
-from quorate.backup.opening import open_target
-from quorate.backup.site import (
-    KEY,
-    alone,
-    choose,
-    key_of,
-    open_site,
-)
-from quorate.backup.targets import Target
+from quorate.backup import catalogue, routine
+from quorate.backup.catalogue import Backup, Unusable
+from quorate.backup.site import open_site
 from quorate.cli.backups.backup_extract import extract
 from quorate.cli.backups.backup_site import From, Name, To, Yes, mention_lost, readable, rows_in
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.errors import HostError, InputError
 from quorate.site import DEFAULT_FILE, Site
-from quorate.site.locks import locked
 from quorate.terminal.styled import Screen
 
 app = typer.Typer(invoke_without_command=True)
@@ -59,16 +50,15 @@ def backup(
 
 def make(site: Site, to: str | None) -> None:
     """Makes a backup, and prints where it is."""
-    if site.secrets.create([KEY]):
+
+    def new_key(path: str) -> None:
         terminal.out(
-            f"New key: {site.secrets.path(KEY)}\n"
+            f"New key: {path}\n"
             "Without it, the backups can't be decrypted. Keep a copy in another place, but not with the backups."
         )
-    target, key = open_target(site, to), key_of(site)
-    site.enter()
-    with alone(site), attempts.recorded(site.folder):
-        made = asyncio.run(routine.make(site, target, key, progress()))
-    terminal.out(f"{target.folder / made.path}: {readable(made.size)}, all changes until {made.moment}")
+
+    folder, made = routine.make(site, to, progress(), new_key)
+    terminal.out(f"{folder}: {readable(made.size)}, all changes until {made.moment}")
 
 
 @app.command()
@@ -77,24 +67,20 @@ def logs(to: To = None, file: ClusterFile = DEFAULT_FILE) -> None:
 
     Run it every minute. Then `quorate restore --at` works even after the loss of all nodes.
     """
-    site = open_site(file)
-    target, key = open_target(site, to), key_of(site)
-    site.enter()
-    with locked(site, "backup-logs.lock", "copy of the changes"):
-        latest, time = asyncio.run(routine.copy_changes(site, target, key))
-    terminal.out(f"{target.folder / latest.path}: all changes until {catalogue.moment(time)}")
+    folder, time = routine.copy_changes(open_site(file), to)
+    terminal.out(f"{folder}: all changes until {catalogue.moment(time)}")
 
 
 @app.command("list")
 def list_(file: ClusterFile = DEFAULT_FILE, source: From = None, output: Output = Format.TEXT) -> None:
     """List the backups, oldest first. Exit status 1 if there is no usable one."""
     site = open_site(file)
-    target, key = open_target(site, source), key_of(site)
-    found = list(asyncio.run(catalogue.read_all(target, site.cluster.name, key)).items())
+    folder, backups = routine.listing(site, source)
+    found = list(backups.items())
     if output is Format.JSON:
         terminal.out_json([_as_json(*each) for each in found])
     elif not found:
-        terminal.out(f"There is no backup of {site.cluster.name} in {target.folder}. `quorate backup` makes one.")
+        terminal.out(f"There is no backup of {site.cluster.name} in {folder}. `quorate backup` makes one.")
     else:
         table = Table("Backup", "Data until", "Size", "Restored", "Rows", box=None)
         for name, each in found:
@@ -111,14 +97,12 @@ def list_(file: ClusterFile = DEFAULT_FILE, source: From = None, output: Output 
 
 @app.command()
 def verify(name: Name = None, file: ClusterFile = DEFAULT_FILE, source: From = None) -> None:
-    """Restore a backup into a second server, check all tables and count their rows. The running database isn't used.
+    """Restore a backup into a temporary MariaDB, check all tables and count their rows.
 
+    The running database isn't used.
     Exit status 0: the backup is good. 1: it isn't, or it couldn't be verified.
     """
-    site = open_site(file)
-    target, key = open_target(site, source), key_of(site)
-    with verified.recorded(site.folder):
-        chosen, rows = _verify(site, target, name, key)
+    chosen, rows = routine.verify(open_site(file), source, name, progress())
     counted = "The row counts are those of the time of the backup." if chosen.rows is not None else ""
     tables = sum(map(len, rows.values()))
     terminal.out(
@@ -126,38 +110,23 @@ def verify(name: Name = None, file: ClusterFile = DEFAULT_FILE, source: From = N
     )
 
 
-def _verify(site: Site, target: Target, name: str | None, key: bytes) -> tuple[Backup, Rows]:
-    """Restores a backup into a second server, and returns its tables. Raises Unusable if it is damaged."""
-    chosen = asyncio.run(choose(site, target, name, key))
-    site.enter()
-    with alone(site):
-        rows, wrong = asyncio.run(routine.examine(site, target, chosen, key, progress()))
-    for line in wrong:
-        terminal.out(f"  {line}")
-    if wrong:
-        raise Unusable(
-            "this backup is damaged", where=str(target.folder / chosen.path), todo="Make another one: `quorate backup`."
-        )
-    return chosen, rows
-
-
 @app.command()
 def clean(yes: Yes = False, file: ClusterFile = DEFAULT_FILE) -> None:
-    """Delete what `restore` has left: replaced databases, and second servers. Shows them, and asks."""
-    site = open_site(file).enter()
+    """Delete what `restore` has left: replaced databases, and each temporary MariaDB. Shows them, and asks."""
 
-    with alone(site):
-        node, kept = asyncio.run(routine.replaced(site))
+    def confirm(kept: Mapping[str, int]) -> None:
         for name, size in kept.items():
             terminal.out(f"  {name}: {readable(size)}")
         if kept and not yes:
             typer.confirm("Delete these replaced databases? They can't be restored", abort=True)
-        for name, result in asyncio.run(routine.clean(site, node, list(kept))):
-            if isinstance(result, HostError):
-                terminal.note(f"Second servers on {name} weren't deleted. {result}")
-            else:
-                terminal.out(f"Deleted the second server on {name}, {result}.")
-    terminal.out(f"Replaced databases deleted: {len(kept)}")
+
+    deleted, results = routine.clean(open_site(file), confirm)
+    for name, result in results:
+        if isinstance(result, HostError):
+            terminal.note(f"A temporary MariaDB may remain on {name}. {result}")
+        else:
+            terminal.out(f"Deleted the temporary MariaDB on {name}, {result}.")
+    terminal.out(f"Replaced databases deleted: {deleted}")
 
 
 def _as_json(name: str, found: Backup | Unusable) -> dict[str, Any]:

@@ -1,7 +1,5 @@
 """`quorate restore`: replace databases or single tables by those of a backup, or look at its data."""
 
-import asyncio
-import contextlib
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -12,22 +10,18 @@ import typer
 from rich.table import Table
 
 from quorate import terminal
-from quorate.backup import catalogue, logs, selection
-from quorate.backup.catalogue import Backup, Unusable
+from quorate.backup import catalogue, restoring, selection
+from quorate.backup.catalogue import Backup
 from quorate.backup.cloud import Prospect
-from quorate.backup.opening import open_target
-from quorate.backup.restoring import Restoring, last, usable
 from quorate.backup.scratch import Comparison
 from quorate.backup.selection import Selection
-from quorate.backup.site import alone, choose, key_of, open_site
-from quorate.backup.targets import Target
+from quorate.backup.site import open_site
 from quorate.cli import moment
 from quorate.cli.backups.backup_site import From, Name, Yes, mention_lost
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile
 from quorate.errors import InputError
 from quorate.site import DEFAULT_FILE
-from quorate.site.locks import only_one
 from quorate.terminal.styled import Screen
 
 LATEST = "latest"
@@ -57,7 +51,7 @@ def restore(
         typer.Option("--table", metavar="DATABASE.TABLE", help="Restore only this table. Can be repeated."),
     ] = None,
     into: Annotated[
-        Into | None, typer.Option("--into", help="Restore into a second server instead, for inspection.")
+        Into | None, typer.Option("--into", help="Restore into a temporary MariaDB instead, for inspection.")
     ] = None,
     at: Annotated[
         str | None,
@@ -83,35 +77,28 @@ def restore(
         raise InputError("a restore replaces either databases or tables", todo="Leave out `--database` or `--table`.")
     if into and (databases or tables):
         todo = f"Leave out `--{'database' if databases else 'table'}`."
-        raise InputError("a second server always has all databases", where="--into", todo=todo)
-    site = open_site(file)
-    target, key = open_target(site, source), key_of(site)
-    end: float | None
-    if at == LATEST:
-        site.enter()
-        chosen, end = asyncio.run(last(site, target, name, key))
+        raise InputError("a temporary MariaDB always has all databases", where="--into", todo=todo)
+    planned = restoring.plan(
+        open_site(file), source, name, until.timestamp() if until else None, progress(), is_last=at == LATEST
+    )
+    if planned.until:
+        what = moment.describe(until) if until else f"everything until {catalogue.moment(planned.until)}"
+        terminal.out(f"Restore {what}: backup {planned.chosen.name}, and the changes after it")
+    elif name is None:
+        copied, backups = planned.left_out()
+        if copied:
+            terminal.out(
+                f"Later changes aren't restored. They were copied until {catalogue.moment(copied)}: see `--at`."
+            )
+        mention_lost(backups)
+    if into:
+        scratch = planned.inspect()
         terminal.out(
-            f"Restore everything until {catalogue.moment(end)}: backup {chosen.name}, and the changes after it"
+            f"On {scratch.host.name}, as root: mariadb --socket={scratch.socket}\n"
+            "`quorate backup clean` deletes this temporary MariaDB. The next `--into scratch` replaces it."
         )
     else:
-        end = until.timestamp() if until else None
-        chosen = asyncio.run(choose(site, target, name, key, end))
-        if until:
-            terminal.out(f"Restore {moment.describe(until)}: backup {chosen.name}, and the changes after it")
-        elif name is None:
-            asyncio.run(_mention_changes(target, chosen, key))
-        site.enter()
-    restoring = Restoring(site, target, key, chosen, end, progress())
-    with alone(site):
-        if into:
-            scratch = asyncio.run(restoring.inspect())
-            terminal.out(
-                f"On {scratch.host.name}, as root: mariadb --socket={scratch.socket}\n"
-                "`quorate backup clean` deletes this server. The next `--into scratch` replaces it."
-            )
-            return
-        with only_one(site):
-            restoring.replace(databases or (), wanted, _Terminal(wanted, yes))
+        planned.replace(databases or (), wanted, _Terminal(wanted, yes))
 
 
 @dataclass(frozen=True)
@@ -135,16 +122,6 @@ class _Terminal:
 
     def warn(self, line: str) -> None:
         terminal.note(line)
-
-
-async def _mention_changes(target: Target, chosen: Backup, key: bytes) -> None:
-    """After the loss of all hosts, an operator may not know that the backup alone lacks later changes."""
-    with contextlib.suppress(Unusable):
-        if (copied := await logs.copied(target, chosen, key)).parts:
-            terminal.out(
-                f"Later changes aren't restored. They were copied until {catalogue.moment(copied.time)}: see `--at`."
-            )
-    mention_lost(await usable(target, chosen.cluster, key))
 
 
 def _show(chosen: Backup, found: Comparison, names: Sequence[str]) -> None:

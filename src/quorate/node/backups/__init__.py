@@ -1,22 +1,39 @@
-"""Backups and their restoration. Commands send these programs to a node; timers run the scheduled ones.
+"""Backups and their restoration.
+
+One procedure decides what is stored and what counts as verified. `quorate.backup` runs it on the operator's machine,
+and a schedule on the hosts. They differ in the target, in where the programs run, and in their keys.
+
+archive           the backups of a cluster in a target: names, descriptions, and how data gets there
+making            makes a backup
+stored_logs       copies the changes after a backup
+changes           which parts of the binary logs a target lacks
+stored_images     copies images, and deletes those that no backup needs
+verification      restores a backup as a test
+signatures        signed descriptions: only backups by an owner of a key are accepted
+targets           where backups are stored: what all places have in common
+rclone            a target on another machine, over SFTP or in S3
+programs          runs the following programs
+
+These always run on a host:
 
 backup            sends an encrypted copy of the running database
 logs              lists the database's binary logs, and sends parts of them, encrypted
 binary_log        the format of these logs
-marks             the same place in the logs of all servers of a Galera cluster
+marks             the same place in the logs of all nodes of a Galera cluster
 installations     tells the running database from a lost one
-changes           which parts of these logs a target lacks; Quorate itself uses it, too
 images            reads and writes the files of images, encrypted on their way
-rclone            the command that stores backups on other machines
-scratch           runs a second database with data from a backup
-replay            repeats changes from binary logs in that second database
+scratch           runs a temporary MariaDB with data from a backup
+replay            repeats changes from binary logs in it
 exchange          moves data from there into the running database
+sql               statements for MariaDB
 final_copy        copies the running database, with all changes until its clients were cut off
-scheduled_backup  makes a backup of the database if one is due
-scheduled_logs    copies the latest changes of the database into the folder of the latest backup
-scheduled_images  copies new images to the backups
+
+Timers start the schedule:
+
+scheduled_backup  makes a backup if one is due, and verifies one each week
+scheduled_logs    copies the latest changes
+scheduled_images  copies new images
 schedule          what these share: the configuration, the target and the results
 retention         which scheduled backups are deleted
-verification      restores a scheduled backup each week, as a test
-turns             which server of a Galera cluster works for them
+turns             which node of a Galera cluster works for them
 """

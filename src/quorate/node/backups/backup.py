@@ -31,7 +31,9 @@ import sys
 import threading
 import time
 
+from quorate.node.backups.sql import SYSTEM, quoted
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.mariadb import client, login
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -53,7 +55,7 @@ PROGRAMS = ("mariadb-backup", "zstd", "age")
 """Each is in a Debian package of the same name."""
 TABLES = (
     "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES WHERE TABLE_TYPE = 'BASE TABLE' AND "
-    "ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')"
+    f"ENGINE = 'InnoDB' AND TABLE_SCHEMA NOT IN ({SYSTEM})"
 )
 END = "end of answer"
 
@@ -219,8 +221,8 @@ def copy(socket: str, keys: Sequence[str], sender: Sender) -> dict[str, Any]:
 
 def begin(socket: str, folder: str) -> subprocess.Popen[bytes]:
     """Starts mariadb-backup, which sends a copy of the server with this socket and data folder to its output."""
-    command = ["mariadb-backup", "--no-defaults", "--skip-ssl", "--backup", "--stream=mbstream", "--user=root"]
-    command += [f"--socket={socket}", f"--datadir={folder}", "--target-dir=/tmp"]
+    command = ["mariadb-backup", *login(socket), "--backup", "--stream=mbstream"]
+    command += [f"--datadir={folder}", "--target-dir=/tmp"]
     # It opens every table. After a request above the hard limit it would keep the soft one.
     command.append(f"--open-files-limit={min(65535, resource.getrlimit(resource.RLIMIT_NOFILE)[1])}")
     command.append("--log-copy-interval=10")  # ms; commits wait for the last copy of the log, by default for a second
@@ -279,17 +281,6 @@ class Watch(threading.Thread):
         piece = os.read(self.messages.fileno(), PIECE)
         self.text += piece
         return piece
-
-
-def client(socket: str) -> tuple[str, ...]:
-    """The client, as root at a socket. Without TLS, it needs no CA for the server's certificate."""
-    options = ("--connect-timeout=5", "--batch", "--skip-column-names", "--default-character-set=utf8mb4")
-    return ("mariadb", "--no-defaults", "--skip-ssl", "--user=root", f"--socket={socket}", *options)
-
-
-def quoted(*names: str) -> str:
-    """A name in SQL, of a table or another object."""
-    return ".".join("`" + name.replace("`", "``") + "`" for name in names)
 
 
 if __name__ == "__main__":

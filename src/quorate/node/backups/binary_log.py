@@ -11,6 +11,8 @@ from __future__ import annotations
 import struct
 import zlib
 
+from quorate.node.shared.errors import Failed
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import IO, Any
@@ -27,7 +29,7 @@ STARTUP = slice(71, 75)
 """A part of the first event. It isn't zero if the log began when the server started."""
 
 
-class Invalid(Exception):
+class Invalid(Failed):
     """This is no binary log that can be read."""
 
 

@@ -1,12 +1,12 @@
-"""Moves data from the second server of `scratch` into the running one.
+"""Moves data from the temporary MariaDB of `scratch` into the running one.
 
-The running server isn't touched until `load`, and its databases not until `swap`.
+The running MariaDB isn't touched until `load`, and its databases not until `swap`.
 
 The request is one line of JSON on stdin. The answer is one line of JSON on stdout. `databases` has names. `tables` has,
 by database, the only tables to exchange; of other databases all are. `do` is one of:
 
-    compare   count the rows here and in the running server, and list what can't be exchanged
-    load      copy databases into the running server, beside those in use
+    compare   count the rows here and in the running MariaDB, and list what can't be exchanged
+    load      copy databases into the running MariaDB, beside those in use
     swap      exchange them with those in use, all in one statement
     kept      list the databases that `swap` has replaced, with their size
     discard   delete these, and what an interrupted `load` has left
@@ -23,17 +23,16 @@ import shutil
 import subprocess
 
 from quorate.node.backups import scratch
-from quorate.node.backups.scratch import Scratch
+from quorate.node.backups.scratch import Scratch, databases, rows_of, tables_of
+from quorate.node.backups.sql import SYSTEM, ask, quoted, text
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.mariadb import login
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
     from collections.abc import Iterator, Sequence
     from typing import Any
 
-
-ask, client, quoted, text = scratch.ask, scratch.client, scratch.quoted, scratch.text
-databases, tables_of, rows_of = scratch.databases, scratch.tables_of, scratch.rows_of
 
 LOADED = "_restoring"
 """The end of a database's name until `swap`."""
@@ -70,13 +69,13 @@ def fixed(socket: str) -> Iterator[tuple[str, str]]:
         ("procedures or functions", "ROUTINE_SCHEMA", "ROUTINES"),
         ("events", "EVENT_SCHEMA", "EVENTS"),
     ):
-        query = f"SELECT DISTINCT {column} FROM information_schema.{table} WHERE {column} NOT IN ({scratch.SYSTEM})"
+        query = f"SELECT DISTINCT {column} FROM information_schema.{table} WHERE {column} NOT IN ({SYSTEM})"
         for (name,) in ask(socket, query):
             yield name, kind
 
 
 def load(second: Scratch, request: dict[str, Any]) -> None:
-    """Copies databases into the running server, under another name."""
+    """Copies databases into the running MariaDB, under another name."""
     live, names, only = request["socket"], request["databases"], request["tables"]
     drop(live, [name for name in databases(live) if name.endswith(LOADED)])
     used = sum(size(second.socket, name, only.get(name)) for name in names)
@@ -86,9 +85,9 @@ def load(second: Scratch, request: dict[str, Any]) -> None:
         raise Failed(f"{folder} has {free >> 20} MiB of free space. The restored data needs up to {need >> 20} MiB")
     for name in names:
         create(second, live, name, name + LOADED)
-        dump = ("mariadb-dump", *client(second.socket)[1:], "--single-transaction", "--quick", "--hex-blob")
+        dump = ("mariadb-dump", *login(second.socket), "--single-transaction", "--quick", "--hex-blob")
         dump += ("--skip-triggers", "--max-allowed-packet=1G", "--", name, *only.get(name, ()))
-        pipe(dump, (*client(live), "--binary-mode", "--max-allowed-packet=1G", f"--database={name + LOADED}"))
+        pipe(dump, ("mariadb", *login(live), "--binary-mode", "--max-allowed-packet=1G", f"--database={name + LOADED}"))
 
 
 def size(socket: str, name: str, only: list[str] | None = None) -> int:

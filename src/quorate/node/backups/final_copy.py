@@ -30,7 +30,7 @@ import subprocess
 import sys
 import uuid
 
-from quorate.node.backups import backup, scratch
+from quorate.node.backups import backup, scratch, sql
 from quorate.node.shared import files
 from quorate.node.shared.errors import Failed
 
@@ -61,7 +61,7 @@ ABOUT_THE_COPY = ("xtrabackup_", "mariadb_backup_", "backup-my.cnf")
 """Files that mariadb-backup adds."""
 NOT_REPLICATED = f"""
 SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES
-WHERE TABLE_TYPE = 'BASE TABLE' AND ENGINE <> 'InnoDB' AND TABLE_SCHEMA NOT IN ({scratch.SYSTEM})
+WHERE TABLE_TYPE = 'BASE TABLE' AND ENGINE <> 'InnoDB' AND TABLE_SCHEMA NOT IN ({sql.SYSTEM})
 """  # noqa: S608  constants only
 
 
@@ -98,10 +98,10 @@ def take(lock: int) -> None:
 def copy(request: dict[str, Any], owner: pwd.struct_passwd) -> None:
     """Copies the server into the subfolder."""
     socket, folder, target = request["socket"], request["folder"], f"{request['folder']}/{SUBFOLDER}"
-    if tables := scratch.ask(socket, NOT_REPLICATED):
+    if tables := sql.ask(socket, NOT_REPLICATED):
         names = ", ".join(name for (name,) in tables)
         raise Failed(f"Galera replicates only tables of InnoDB, but these have another engine: {names}")
-    ((data,),) = scratch.ask(socket, f"{request['statements']}SELECT @@datadir")
+    ((data,),) = sql.ask(socket, f"{request['statements']}SELECT @@datadir")
     clear(folder)
     for path in (folder, target):
         os.makedirs(path, 0o700, exist_ok=True)

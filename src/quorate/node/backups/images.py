@@ -27,7 +27,7 @@ from quorate.node.shared.errors import Failed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterator
     from typing import Any
 
 STDIN: Any = sys.stdin.buffer
@@ -36,12 +36,6 @@ PIECE = 1 << 20
 NAME = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 """An image has its ID as its name. Glance has no other files in the folder that matter."""
 POLITE = ("nice", "-n", "10")
-LIST, SCHEDULED_LIST = "images.json", "images-scheduled.json"
-"""In the folder of a backup: the lists by `quorate backup` and by the schedule. Neither replaces that of the other."""
-SUFFIX = ".images"
-"""The folder with the images of a cluster is called `CLUSTER.images`. No cluster's name has a dot."""
-LONGEST_BACKUP = 7
-"""Days for which a backup without a list of images may still be running."""
 
 
 def main() -> None:
@@ -143,16 +137,6 @@ def feed(program: Any) -> None:
     with contextlib.suppress(BrokenPipeError), program:
         while piece := STDIN.read1(PIECE):
             program.write(piece)
-
-
-def file_name(name: str, time: int, copy: str) -> str:
-    """The name of an image's copy in a target."""
-    return f"{name}.{time}.{copy}.age" if copy else f"{name}.{time}.age"
-
-
-def newest(lists: Iterable[dict[str, dict[str, Any]]]) -> dict[str, dict[str, Any]]:
-    """Joins lists of copies. One of them may have an image that was still being uploaded."""
-    return dict(sorted((item for each in lists for item in each.items()), key=lambda item: item[1]["time"]))
 
 
 def become_owner(mount: str) -> None:

@@ -1,4 +1,4 @@
-"""Reads the binary logs of the running server. The request is one line of JSON on stdin. `do` is one of:
+"""Reads the binary logs of the running MariaDB. The request is one line of JSON on stdin. `do` is one of:
 
     list   the logs, oldest first: name, time of creation, and the end of the last commit; and the installations
     read   send a part of a log to standard output, compressed and encrypted
@@ -23,6 +23,7 @@ import threading
 import time
 
 from quorate.node.backups import backup, binary_log, installations, marks
+from quorate.node.backups.sql import ask
 from quorate.node.shared.errors import Failed
 
 TYPE_CHECKING = False
@@ -50,7 +51,7 @@ def main() -> None:
             print(json.dumps(marks.mark(request["folder"], request["logs"])))
         else:
             print(json.dumps(marks.find(request["folder"], request["logs"], request["mark"])))
-    except (Failed, binary_log.Invalid, OSError) as error:
+    except (Failed, OSError) as error:
         print(error, file=sys.stderr, flush=True)
         os._exit(1)  # a thread may still wait for the receiver
 
@@ -88,14 +89,6 @@ def created(folder: str, name: str) -> int:
     """When a log was begun."""
     with open(os.path.join(folder, name), "rb") as file:
         return binary_log.created(binary_log.head(file))
-
-
-def ask(socket: str, statements: str) -> list[list[str]]:
-    """The rows of all answers."""
-    done = subprocess.run(backup.client(socket), input=statements, capture_output=True, encoding="utf-8")
-    if done.returncode:
-        raise Failed(done.stderr.strip())
-    return [line.split("\t") for line in done.stdout.splitlines()]
 
 
 def read(request: dict[str, Any]) -> dict[str, Any]:

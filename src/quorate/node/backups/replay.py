@@ -1,4 +1,4 @@
-"""Repeats changes from binary logs in the second server of `scratch`, until a moment.
+"""Repeats changes from binary logs in the temporary MariaDB of `scratch`, until a moment.
 
 The request is followed by parts of logs, compressed and encrypted: for each its name in a line, then pieces, each after
 its length in a line, and a length of 0. An empty name ends the list. The answer is one line of JSON on stdout.
@@ -10,14 +10,13 @@ half a transaction, and only its end shows that.
 from __future__ import annotations
 
 import contextlib
-import json
 import mmap
 import os
 import subprocess
-import sys
 
 from quorate.node.backups import binary_log, scratch
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.mariadb import login
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -25,21 +24,13 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from typing import Any
 
 
-def main() -> None:
+def main(second: scratch.Scratch, request: dict[str, Any]) -> dict[str, Any]:
     """Carries out the request."""
-    request = json.loads(scratch.STDIN.readline())
-    second = scratch.Scratch(request)
     try:
-        with open(f"{second.folder}.lock", "w") as lock:
-            scratch.hold(lock.fileno())
-            try:
-                is_reached = replay(second, request["key"], request["until"])
-            finally:
-                with contextlib.suppress(FileNotFoundError):
-                    os.unlink(second.changes)
-    except (Failed, binary_log.Invalid, OSError) as error:
-        sys.exit(str(error))
-    print(json.dumps({"reached": is_reached}))
+        return {"reached": replay(second, request["key"], request["until"])}
+    finally:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(second.changes)
 
 
 def replay(second: scratch.Scratch, key: str, until: float) -> bool:
@@ -92,7 +83,7 @@ class Client:
     """A session that repeats logs, one after another."""
 
     def __init__(self, socket: str) -> None:
-        command = (*scratch.client(socket), "--binary-mode", "--max-allowed-packet=1G")
+        command = ("mariadb", *login(socket), "--binary-mode", "--max-allowed-packet=1G")
         self._session = subprocess.Popen(
             command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE
         )
@@ -124,4 +115,4 @@ class Client:
 
 
 if __name__ == "__main__":
-    main()
+    scratch.main({"replay": main})

@@ -8,32 +8,37 @@ Once a week the node verifies the new backup (`verification`). Then it deletes o
 of interrupted ones. `scheduled_logs` copies the changes, and `scheduled_images` the images. If changes are missing, a
 backup is due earlier.
 
+Nodes don't have the key of the backups, with which an attacker there could read all of them. So the backup that is to
+be verified is encrypted for a second key as well. That key is new, exists only in memory, and ends with this process.
+
 Arguments: the folder with the configuration and the keys; and a file for the result, which `quorate status` reads. The
 results of the last verification and of the last copy of changes are beside it.
 """
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import os
+import subprocess
 import sys
 import time
 
-from quorate.node.backups import backup, logs, marks, retention, turns, verification
-from quorate.node.backups.schedule import DATA, DESCRIPTION, Schedule, moment, read, recorded
+from quorate.node.backups import backup, logs, making, retention, scratch, turns
+from quorate.node.backups.archive import DESCRIPTION, began
+from quorate.node.backups.schedule import Schedule, read, recorded
+from quorate.node.backups.verification import Temporary
 from quorate.node.shared.errors import Failed
 
-TYPE_CHECKING = False
-if TYPE_CHECKING:  # nodes don't load `typing`
-    from typing import Any
-
-
+TARGET_TIMEOUT = 900
+"""Seconds for an answer of the target."""
+WEEK = 7 * 86400
 RETRY = 900
 """Seconds after a failure until the next attempt."""
 EARLY = 150
 """Seconds that a backup may be early, so that it isn't late by the whole interval of the timer."""
 TURN = 600
-"""Seconds that each server of a Galera cluster leaves to the one before it, from when it first found a backup due."""
+"""Seconds that each node of a Galera cluster leaves to the one before it, from when it first found a backup due."""
 AFTER_GAP = 3600
 """Seconds from a backup to the next one, at most, if the changes after it are incomplete."""
 VERIFIED, CHANGES = "backup-verified.json", "backup-logs.json"
@@ -43,100 +48,93 @@ GOOD = "verified.json"
 
 def main(folder: str, result: str) -> None:
     """Makes a backup if the database runs here and one is due."""
-    schedule = Schedule(folder)
+    schedule = Schedule(folder, TARGET_TIMEOUT)
     now, known = time.time(), read(result)
-    verification.clear(schedule)
+    scratch.clear(scratch.Scratch(schedule.settings["scratch"]), {})  # after an interrupted verification
     if (turn := turns.turn(schedule)) is None:
         return
     every = schedule.settings["every"]
     if gap := read(os.path.join(os.path.dirname(result), CHANGES)).get("gap"):
-        every = min(every, AFTER_GAP) if moment(gap) >= known.get("latest", 0) else every
+        every = min(every, AFTER_GAP) if began(gap) >= known.get("latest", 0) else every
     every -= EARLY
     if 0 <= now - known.get("latest", 0) < every or (known.get("problem") and 0 <= now - known["tried"] < RETRY):
         return
     verified = os.path.join(os.path.dirname(result), VERIFIED)
-    last, key, made = read(verified), "", None
+    last, key, name = read(verified), "", None
     with recorded(result, known):
-        found = schedule.complete()
-        known["latest"] = moment(found[-1]) if found else 0
+        latest = asyncio.run(schedule.archive.latest())
+        known["latest"] = began(latest) if latest else 0
         if now - known["latest"] < every:
             known.pop("due", None)
             return
+        running = logs.installations_of(schedule.socket)[0]
         is_turn_of_others = 0 <= now - known.setdefault("due", now) < turn * TURN
-        if not is_turn_of_others and (name := turns.begin(schedule)):
-            is_due = verification.is_due(schedule, last) or lacks_verified(schedule)
-            key, public = verification.new_key() if is_due else ("", "")
-            made = make(schedule, name, [public] if key else [])
-            known["latest"] = moment(name)
+        if not is_turn_of_others and (name := asyncio.run(turns.begin(schedule))):
+            # At the backup after this one, this host's last good result must not be over a week old.
+            is_due = not 0 <= now - last.get("latest", 0) < WEEK - schedule.settings["every"]
+            key = keygen("") if is_due or asyncio.run(lacks_verified(schedule, running)) else ""
+            asyncio.run(make(schedule, name, [keygen(key, "-y").strip()] if key else []))
+            known["latest"] = began(name)
             del known["due"]
-    if made and key:
+    if name and key:
         with recorded(verified, last):
-            verification.verify(schedule, made, key)
-            schedule.write(schedule.at(made["name"], GOOD), {"verified": made["name"]})
+            backup.run_when_idle([os.getpid()], True)
+            asyncio.run(Temporary(schedule.runner, schedule.settings["scratch"]).verify(schedule.archive, name, key))
+            asyncio.run(schedule.archive.write(name, GOOD, {"verified": name}))
             last["latest"] = time.time()
-    if made:
+    if name:
         with recorded(result, known):
-            prune(schedule, made["installations"][0])
+            asyncio.run(prune(schedule, running))
 
 
-def make(schedule: Schedule, name: str, more_keys: list[str]) -> dict[str, Any]:
-    """Makes a backup, and returns its description. An incomplete one is deleted."""
+async def make(schedule: Schedule, name: str, more_keys: list[str]) -> None:
+    """Makes a backup. An incomplete one is deleted, or repeated failures would fill the target."""
     try:
-        installations = logs.enrol(schedule.socket)
-        request = {"socket": schedule.socket, "more_keys": more_keys}
-        answer = schedule.store(schedule.at(name, DATA), backup.__name__, request)
-        answer["position"] = position(schedule.socket, answer["position"])
-        content = {"name": name, "cluster": schedule.settings["cluster"], "installations": installations, **answer}
-        schedule.write(schedule.at(name, DESCRIPTION), content)
+        await making.make(schedule.archive, schedule.runner, schedule.socket, name, more_keys)
     except BaseException:
         with contextlib.suppress(Failed, OSError):
-            schedule.delete(name)
+            await schedule.delete(name)
         raise
-    return content
 
 
-def position(socket: str, last: list[Any] | None) -> dict[str, Any] | None:
-    """The backup's last commit in the binary logs, if there are any."""
-    if last:
-        server = logs.list_(socket)
-        for number, each in enumerate(server["logs"]):
-            if each["log"] == last[0]:
-                place = {**each, "end": last[1]}
-                until = [*server["logs"][:number], place]
-                return place | ({"mark": marks.mark(server["folder"], until)} if server["has_marks"] else {})
-    return None
+def keygen(text: str, *options: str) -> str:
+    """A new secret key of age(1). With `-y`, the public key of the one in `text`."""
+    done = subprocess.run(("age-keygen", *options), input=text, capture_output=True, encoding="utf-8")
+    if done.returncode:
+        raise Failed(done.stderr.strip())
+    return done.stdout
 
 
-def saved(schedule: Schedule) -> list[retention.Saved]:
+async def saved(schedule: Schedule) -> list[retention.Saved]:
     """All complete backups, oldest first."""
-    texts, found = schedule.texts("", f"*/{DESCRIPTION}", f"*/{GOOD}"), []
-    for name in schedule.names():
+    archive, found = schedule.archive, []
+    texts = await schedule.target.texts(archive.cluster, f"*/{DESCRIPTION}", f"*/{GOOD}")
+    for name in await archive.names():
         if (text := texts.get(f"{name}/{DESCRIPTION}")) is not None:
-            content = schedule.opened(text)
+            content = archive.keys.opened(text)
             is_own = content.get("name") == name
-            is_verified = schedule.opened(texts.get(f"{name}/{GOOD}", b"")).get("verified") == name
+            is_verified = archive.keys.opened(texts.get(f"{name}/{GOOD}", b"")).get("verified") == name
             named = content.get("installations", ()) if is_own else ()
-            found.append(retention.Saved(name, moment(name), is_own, named, is_verified))
+            found.append(retention.Saved(name, began(name), is_own, named, is_verified))
     return found
 
 
-def lacks_verified(schedule: Schedule) -> bool:
+async def lacks_verified(schedule: Schedule, running: int) -> bool:
     """Whether old backups wait for a verification before they can be deleted."""
-    running = logs.installations_of(schedule.socket)[0]
-    return bool(schedule.settings["keep"]) and not retention.last_verified(saved(schedule), running)
+    return bool(schedule.settings["keep"]) and not retention.last_verified(await saved(schedule), running)
 
 
-def prune(schedule: Schedule, running: int) -> None:
+async def prune(schedule: Schedule, running: int) -> None:
     """Deletes old backups, also incomplete ones, as a failover leaves them."""
-    schedule.abort_uploads()
+    await schedule.abort_uploads()
     if keep := schedule.settings["keep"]:
-        backups, before = saved(schedule), time.time() - keep
-        incomplete = {name for name in schedule.names() if moment(name) < before} - {each.name for each in backups}
+        backups, before = await saved(schedule), time.time() - keep
+        old = {name for name in await schedule.archive.names() if began(name) < before}
         for name in retention.unneeded(backups, running, before):
-            schedule.delete(name)
-        for name in incomplete:
-            if DESCRIPTION not in schedule.ask("lsf", schedule.at(name)).decode().splitlines():  # or has just ended
-                schedule.delete(name)
+            await schedule.delete(name)
+        for name in old - {each.name for each in backups}:
+            if DESCRIPTION not in await schedule.target.names(schedule.archive.path(name)):  # or has just ended
+                await schedule.delete(name)
 
 
 if __name__ == "__main__":

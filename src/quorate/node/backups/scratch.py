@@ -1,10 +1,10 @@
-"""A second MariaDB on a node, with data from a backup. `exchange` moves data from there into the running server.
+"""A second MariaDB on a node, with data from a backup. `exchange` moves data from there into the running MariaDB.
 
 It listens on a Unix socket only, and has its data in a folder of its own.
 
 The request is one line of JSON on stdin. The answer is one line of JSON on stdout. `do` is one of:
 
-    clear     stop the second server and delete its data
+    clear     stop the temporary MariaDB and delete its data
     unpack    write the data of a backup, which follows the request, compressed and encrypted
     start     make the data consistent, and start the server
     check     check all tables, count their rows, and compare the numbers with `rows`
@@ -22,13 +22,15 @@ import resource
 import shutil
 import subprocess
 import sys
-import time
 
+from quorate.node.backups.sql import SYSTEM, ask, quoted, text
 from quorate.node.shared.errors import Failed
+from quorate.node.shared.mariadb import client, login
+from quorate.node.shared.waiting import polls, until
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
-    from collections.abc import Callable, Iterable, Mapping
+    from collections.abc import Callable, Mapping
     from typing import IO, Any
 
 STDIN: Any = sys.stdin.buffer
@@ -36,12 +38,11 @@ PIECE = 1 << 18
 OPEN_FILES = f"--open-files-limit={min(65535, resource.getrlimit(resource.RLIMIT_NOFILE)[1])}"
 """After a request above the hard limit, MariaDB's programs would keep the soft one."""
 START_LIMIT = 600
-SYSTEM = "'mysql', 'information_schema', 'performance_schema', 'sys'"
 SHOWN = 20
 
 
 class Scratch:
-    """The folder and the socket of the second server."""
+    """The folder and the socket of the temporary MariaDB."""
 
     def __init__(self, request: dict[str, Any]) -> None:
         self.folder = request["folder"]
@@ -78,14 +79,10 @@ def main(actions: Mapping[str, Callable[[Scratch, dict[str, Any]], dict[str, Any
 
 def hold(lock: int, patience: float = 30) -> None:
     """Takes the lock. An interrupted run holds it until its last step has ended."""
-    deadline = time.monotonic() + patience
-    while True:
-        try:
+    for _ in polls(patience, 0.2):
+        with contextlib.suppress(BlockingIOError):
             return fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            if time.monotonic() > deadline:
-                raise Failed("another restore or verification, or an interrupted one, still runs here") from None
-            time.sleep(0.2)
+    raise Failed("another restore or verification, or an interrupted one, still runs here")
 
 
 def clear(scratch: Scratch, _request: dict[str, Any]) -> dict[str, Any]:
@@ -99,8 +96,8 @@ def clear(scratch: Scratch, _request: dict[str, Any]) -> dict[str, Any]:
         is_ours = False
     if is_ours:
         os.kill(number, 9)  # its data is deleted
-        while os.path.exists(f"/proc/{number}") and not is_zombie(number):
-            time.sleep(0.05)
+        if not until(lambda: has_ended(number), START_LIMIT, 0.05):
+            raise Failed(f"the temporary MariaDB, process {number}, doesn't end")
     existed = os.path.exists(scratch.folder)
     shutil.rmtree(scratch.folder, ignore_errors=True)
     for path in (scratch.errors, scratch.changes):
@@ -109,8 +106,8 @@ def clear(scratch: Scratch, _request: dict[str, Any]) -> dict[str, Any]:
     return {"existed": existed}
 
 
-def is_zombie(number: int) -> bool:
-    """Whether a process has ended, and only its parent hasn't noticed."""
+def has_ended(number: int) -> bool:
+    """Whether a process has ended, even if its parent hasn't noticed."""
     try:
         with open(f"/proc/{number}/stat") as file:
             return file.read().rpartition(")")[2].split()[0] == "Z"
@@ -118,17 +115,19 @@ def is_zombie(number: int) -> bool:
         return True
 
 
-def unpack(scratch: Scratch, request: dict[str, Any], pieces: Iterable[bytes] | None = None) -> None:
-    """Writes the data files, by default from the rest of stdin."""
+def unpack(scratch: Scratch, request: dict[str, Any]) -> None:
+    """Writes the data files from the rest of stdin. `reserve` is the part of the file system that must stay free."""
     if missing := [program for program in ("mariadb-backup", "mbstream", "zstd", "age") if not shutil.which(program)]:
         raise Failed(f"not installed: {' '.join(missing)}")
     clear(scratch, request)
     os.makedirs(scratch.data, 0o700)
     for folder in (scratch.folder, scratch.data):
         os.chown(folder, scratch.owner.pw_uid, scratch.owner.pw_gid)
-    need = request["used"]
-    if (free := shutil.disk_usage(scratch.folder).free) < need:
-        raise Failed(f"{scratch.folder} has {free >> 20} MiB of free space, and the data needs {need >> 20} MiB")
+    disk = shutil.disk_usage(scratch.folder)
+    need, reserve = request["used"], int(disk.total * request["reserve"])
+    if disk.free < need + reserve:
+        what = f"{scratch.folder} has {disk.free >> 20} MiB of free space, and the data needs {need >> 20} MiB"
+        raise Failed(f"{what}. {reserve >> 20} MiB must stay free" if reserve else what)
     write = subprocess.Popen(
         ("mbstream", "--extract", f"--directory={scratch.data}"),
         stdin=subprocess.PIPE,
@@ -139,14 +138,13 @@ def unpack(scratch: Scratch, request: dict[str, Any], pieces: Iterable[bytes] | 
     opener = Opener(request["key"], write.stdin)
     write.stdin.close()
     try:
-        for piece in pieces or iter(lambda: STDIN.read1(PIECE), b""):
-            if not opener.write(piece):
-                break
+        while piece := STDIN.read1(PIECE):
+            opener.write(piece)  # also after a failure: only the sender's checksum tells whether the backup is damaged
     finally:
         messages = opener.close()
-        text = write.stderr.read().decode(errors="replace").strip()
+        said = write.stderr.read().decode(errors="replace").strip()
     if write.wait():
-        messages.insert(0, f"mbstream: {text or f'status {write.returncode}'}")
+        messages.insert(0, f"mbstream: {said or f'status {write.returncode}'}")
     if messages:
         raise Failed("\n".join(messages))
 
@@ -165,14 +163,11 @@ class Opener:
         assert self._unseal.stdout
         self._unseal.stdout.close()
 
-    def write(self, piece: bytes) -> bool:
-        """Adds encrypted data. False if a program has ended: then `close` has the reason."""
+    def write(self, piece: bytes) -> None:
+        """Adds encrypted data. If a program has ended, `close` has the reason."""
         assert self._unseal.stdin
-        try:
+        with contextlib.suppress(BrokenPipeError):
             self._unseal.stdin.write(piece)
-        except BrokenPipeError:
-            return False
-        return True
 
     def close(self) -> list[str]:
         """Waits until everything is written. Returns what went wrong."""
@@ -182,9 +177,9 @@ class Opener:
         messages = []
         for process, name in ((self._unzip, "zstd"), (self._unseal, "age")):
             assert process.stderr
-            text = process.stderr.read().decode(errors="replace").strip()
+            said = process.stderr.read().decode(errors="replace").strip()
             if process.wait():
-                messages.append(f"{name}: {text or f'status {process.returncode}'}")
+                messages.append(f"{name}: {said or f'status {process.returncode}'}")
         return messages
 
 
@@ -212,18 +207,19 @@ def start(scratch: Scratch, _request: dict[str, Any]) -> None:
         server = subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=log_file, stderr=log_file, start_new_session=True, cwd="/"
         )
-    deadline = time.monotonic() + START_LIMIT
-    while subprocess.run((*client(scratch.socket), "--execute=DO 1"), capture_output=True).returncode:
-        if server.poll() is not None or time.monotonic() > deadline:
-            server.kill()
-            with open(scratch.errors, errors="replace") as file:
-                raise Failed("the restored server doesn't start:\n" + "".join(collections.deque(file, 10)))
-        time.sleep(0.1)
+    for _ in polls(START_LIMIT, 0.1):
+        if not subprocess.run((*client(scratch.socket), "--execute=DO 1"), capture_output=True).returncode:
+            return
+        if server.poll() is not None:
+            break
+    server.kill()
+    with open(scratch.errors, errors="replace") as file:
+        raise Failed("the temporary MariaDB doesn't start:\n" + "".join(collections.deque(file, 10)))
 
 
 def check(scratch: Scratch, request: dict[str, Any]) -> dict[str, Any]:
     """Checks all tables. Names those with errors, or with other numbers of rows than at the time of the backup."""
-    command = ("mariadb-check", *client(scratch.socket)[1:], "--all-databases", "--check", "--silent")
+    command = ("mariadb-check", *login(scratch.socket), "--all-databases", "--check", "--silent")
     done = subprocess.run(command, capture_output=True, encoding="utf-8", errors="replace")
     if done.returncode:
         raise Failed(done.stderr.strip() or done.stdout.strip())
@@ -259,30 +255,6 @@ def rows_of(socket: str, names: list[str]) -> dict[str, dict[str, int]]:
     for (name, table), (number,) in zip(pairs, answers, strict=True):
         found[name][table] = int(number)
     return found
-
-
-def client(socket: str) -> tuple[str, ...]:
-    """The client, as root at a socket."""
-    return ("mariadb", "--no-defaults", "--skip-ssl", "--user=root", f"--socket={socket}")
-
-
-def ask(socket: str, statements: str) -> list[list[str]]:
-    """Runs SQL statements, and returns all rows."""
-    command = (*client(socket), "--batch", "--skip-column-names", "--default-character-set=utf8mb4")
-    done = subprocess.run(command, input=statements, capture_output=True, encoding="utf-8")
-    if done.returncode:
-        raise Failed(done.stderr.strip())
-    return [line.split("\t") for line in done.stdout.splitlines()]
-
-
-def quoted(*names: str) -> str:
-    """A name in SQL, of a table or another object."""
-    return ".".join("`" + name.replace("`", "``") + "`" for name in names)
-
-
-def text(value: str) -> str:
-    """A text in SQL."""
-    return "'" + value.replace("\\", "\\\\").replace("'", "''") + "'"
 
 
 if __name__ == "__main__":

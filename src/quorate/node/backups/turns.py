@@ -11,10 +11,12 @@ because each host uses seconds of its own for the names.
 
 from __future__ import annotations
 
+import subprocess
 import time
 
-from quorate.node.backups import logs
-from quorate.node.backups.schedule import DESCRIPTION, NAME, Schedule, moment
+from quorate.node.backups import making, sql
+from quorate.node.backups.archive import DESCRIPTION, began
+from quorate.node.backups.schedule import Schedule
 from quorate.node.galera import servers as galera_servers
 from quorate.node.shared.errors import Failed
 
@@ -30,48 +32,47 @@ def turn(schedule: Schedule) -> int | None:
     write them with its restart after `backup` was added to the cluster file.
     """
     if "galera" not in schedule.settings:
-        return 0 if schedule.is_active() else None
+        return 0 if _answer(schedule, "SELECT 1") else None
     galera = schedule.settings["galera"]
     healthy = [host for host in reversed(galera["servers"]) if _is_healthy(schedule, host)]
-    if galera["host"] not in healthy or not _writes_logs(schedule.socket):
+    if galera["host"] not in healthy or _answer(schedule, "SELECT @@log_bin") != [["1"]]:
         return None
     writer = galera_servers.routed_to(galera["address"])
     return sorted(healthy, key=lambda host: host == writer).index(galera["host"])
 
 
-def begin(schedule: Schedule) -> str | None:
+async def begin(schedule: Schedule) -> str | None:
     """The name of a new backup. None if another host is making one."""
     if "galera" not in schedule.settings:
-        return time.strftime(NAME, time.gmtime())
+        return await making.free_name(schedule.archive)
     host, hosts = schedule.settings["galera"]["host"], list(schedule.settings["galera"]["servers"])
-    while int(now := time.time()) % len(hosts) != hosts.index(host):
-        time.sleep(0.1)
-    name = time.strftime(NAME, time.gmtime(now))
-    schedule.write(schedule.at(name, BEGUN), {"name": name, "host": host})
-    if _others(schedule, host):
-        schedule.delete(name)
+    name = await making.free_name(schedule.archive, hosts.index(host), len(hosts))
+    await schedule.archive.write(name, BEGUN, {"name": name, "host": host})
+    if await _others(schedule, host):
+        await schedule.delete(name)
         return None
     return name
 
 
-def _others(schedule: Schedule, own: str) -> list[str]:
+async def _others(schedule: Schedule, own: str) -> list[str]:
     """The other hosts that are making a backup. One that has failed since then doesn't count."""
-    found = []
-    for name in reversed(schedule.names()):
-        texts = schedule.texts(name, BEGUN, DESCRIPTION)
-        if DESCRIPTION in texts or time.time() - moment(name) > LONGEST:
+    found, archive = [], schedule.archive
+    for name in reversed(await archive.names()):
+        texts = await archive.target.texts(archive.path(name), BEGUN, DESCRIPTION)
+        if DESCRIPTION in texts or time.time() - began(name) > LONGEST:
             break
-        host = schedule.opened(texts.get(BEGUN, b"")).get("host", own)
+        host = archive.keys.opened(texts.get(BEGUN, b"")).get("host", own)
         if host != own and _is_healthy(schedule, host):
             found.append(host)
     return found
 
 
-def _writes_logs(socket: str) -> bool:
+def _answer(schedule: Schedule, statement: str) -> list[list[str]]:
+    """Empty if the database doesn't answer here."""
     try:
-        return logs.ask(socket, "SELECT @@log_bin") == [["1"]]
-    except Failed:
-        return False
+        return sql.ask(schedule.socket, statement, timeout=60)
+    except (Failed, subprocess.TimeoutExpired):
+        return []
 
 
 def _is_healthy(schedule: Schedule, host: str) -> bool:

@@ -31,7 +31,7 @@ VERIFIED_RESULT = "/var/lib/quorate/backup-verified.json"
 IMAGES_TIMER, IMAGES_SERVICE = "quorate-backup-images.timer", "quorate-backup-images.service"
 IMAGES_SETTINGS, IMAGES_RESULT = f"{FOLDER}/images.json", "/var/lib/quorate/backup-images.json"
 SCRATCH = {"folder": "/var/lib/quorate/weekly", "user": "mysql"}
-"""The second server for verifications."""
+"""The temporary MariaDB for verifications."""
 QUIET = "SyslogLevel=err\nLogLevelMax=notice\n"
 """Otherwise each run would add two lines to the journal, every minute. Errors stay."""
 PREFIX = "backup/"
