@@ -3,7 +3,6 @@
 A key is 32 bytes for X25519, written in Bech32 (BIP 173). Nodes get the public key, which can only encrypt.
 """
 
-import hashlib
 import hmac
 import re
 
@@ -37,8 +36,3 @@ def private(secret: bytes) -> X25519PrivateKey:
 def schedule_key(secret: bytes) -> bytes:
     """The key with which nodes sign scheduled backups. The secret key can't be computed from it."""
     return hmac.new(secret, b"quorate backup schedule", "sha256").hexdigest().encode()
-
-
-def sign(secret: bytes, content: bytes) -> str:
-    """A code that only an owner of the secret key can make. Anyone with the public key can encrypt."""
-    return hmac.new(hashlib.sha256(b"quorate backup\0" + secret).digest(), content, "sha256").hexdigest()
