@@ -30,6 +30,9 @@ class Progress(Protocol):
         """Opens a phase and yields a function that reports a line of detail. The phase ends with its duration."""
         ...
 
+    def note(self, line: str) -> None:
+        """Reports a line that the operator must see, even if the phases are hidden."""
+
 
 class Silent:
     """Shows nothing, but records the duration of each phase. For tests and `--output json`."""
@@ -43,3 +46,6 @@ class Silent:
         started = time.monotonic()
         yield lambda _line: None
         self.seconds[title] = time.monotonic() - started
+
+    def note(self, line: str) -> None:
+        """Discards the line."""

@@ -6,7 +6,6 @@ backups. Instead, with a schedule, the commands that put new settings or keys to
 
 import asyncio
 
-from quorate import terminal
 from quorate.backup import catalogue, settings
 from quorate.backup.opening import open_target
 from quorate.backup.site import key_of
@@ -64,7 +63,7 @@ def save_if_outdated(site: Site, shown: Progress) -> None:
             (site.folder / SAVED).write_text(fingerprint)
         except (QuorateError, OSError) as error:
             what = f"the cluster file and its secrets weren't backed up: {error}"
-            terminal.warn(f"{what}. Solve this, then run `quorate apply`.")
+            shown.note(f"Warning: {what}. Solve this, then run `quorate apply`.")
 
 
 def _fingerprint(site: Site) -> str:

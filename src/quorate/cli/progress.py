@@ -5,12 +5,14 @@ import time
 from collections.abc import Iterator
 
 from quorate import terminal
-from quorate.progress import Progress, Say
+from quorate.progress import Progress, Say, Silent
 from quorate.terminal.styled import Screen, dim, green, line, red
 
 
-def progress() -> Progress:
+def progress(*, quiet: bool = False) -> Progress:
     """The progress display for standard error. Standard output has only results."""
+    if quiet:
+        return _Notes()
     console = Screen(stderr=True)
     return _Terminal(console) if console.is_terminal else _Lines()
 
@@ -26,8 +28,14 @@ def counter(title: str) -> Iterator[Say]:
         yield lambda detail: status.update(line(title, ": ", detail))
 
 
-class _Terminal:
+class _Notes(Silent):
+    def note(self, line: str) -> None:
+        terminal.note(line)
+
+
+class _Terminal(_Notes):
     def __init__(self, console: Screen) -> None:
+        super().__init__()
         self._console = console
 
     @contextlib.contextmanager
@@ -47,7 +55,7 @@ class _Terminal:
         self._console.print(green("✓"), title, dim(f" {time.monotonic() - started:.1f} s"))
 
 
-class _Lines:
+class _Lines(_Notes):
     @contextlib.contextmanager
     def phase(self, title: str) -> Iterator[Say]:
         started = time.monotonic()

@@ -7,6 +7,7 @@ from typing import Protocol
 
 from quorate.drill.faults.targets import Aim, Target
 from quorate.errors import InputError, Refused
+from quorate.progress import Progress
 
 DURATION = 40.0
 """Seconds that most faults last: more than twice the time of a failover, so an unwanted failover would show."""
@@ -201,6 +202,8 @@ class Rebuilding(Protocol):
     """By step of the replacement: its end, in seconds since the epoch."""
     unfinished: str
     """How to continue an interrupted replacement. Empty if none is necessary."""
+    shown: Progress
+    """Gets the steps. The drill sets it."""
 
     async def back_up(self) -> None:
         """Makes a backup, and copies later changes. Raises QuorateError."""

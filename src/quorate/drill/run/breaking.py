@@ -97,6 +97,8 @@ async def break_under_load(prepared: PreparedDrill, progress: Progress) -> Measu
     ):
         if drill.tools.commands:
             drill.tools.commands.pending_timers.clear()  # of an earlier drill; the cluster has been ready since
+        if drill.tools.rebuilding:
+            drill.tools.rebuilding.shown = progress
         try:
             if fault.prepare:
                 with progress.phase(f"Preparing {fault.name}"):

@@ -9,12 +9,11 @@ import shlex
 import time
 from collections.abc import Mapping
 
-from quorate import terminal
 from quorate.drill.tools import own_commands
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
 from quorate.node.shared.mariadb import CLIENT
-from quorate.progress import Silent
+from quorate.progress import Progress, Silent
 from quorate.services import image
 from quorate.services.database import mariadb
 from quorate.site import Site
@@ -22,7 +21,7 @@ from quorate.site import Site
 INTERVAL = 5.0
 """Seconds under load between the backup, the copy of later changes, and the loss."""
 RESTORE = ("restore", "--at", "latest", "--yes")
-SQL = (*CLIENT, "--batch", "--raw", "--skip-column-names")
+SQL = (*CLIENT, "--raw")
 ACCOUNTS = "SELECT CONCAT('SHOW GRANTS FOR ', QUOTE(User), '@', QUOTE(Host), ';') FROM mysql.user WHERE User REGEXP "
 ACCOUNTS += "'^quorate_drill_'"
 
@@ -38,6 +37,7 @@ class LabRebuilding:
         self.covered: Mapping[str, float] = {}
         self.steps: Mapping[str, float] = {}
         self.unfinished = ""
+        self.shown: Progress = Silent()
 
     async def back_up(self) -> None:
         """Makes a backup, and copies later changes."""
@@ -57,7 +57,7 @@ class LabRebuilding:
         commands = [("lab", "up"), ("apply",), RESTORE]
         written = ", ".join(f"`quorate {shlex.join((*words, '--file', str(self._site.path)))}`" for words in commands)
         self.unfinished = f"All nodes have lost their disks. These commands restore the cluster: {written}."
-        terminal.note(f"    If the drill is interrupted from now on, continue with {written}")
+        self.shown.note(f"    If the drill is interrupted from now on, continue with {written}")
         self._is_due, self.steps = True, {}
         await asyncio.to_thread(self._site.lab.destroy)
 
@@ -80,7 +80,7 @@ class LabRebuilding:
 
     def _done(self, step: str) -> None:
         self.steps = {**self.steps, step: time.time()}
-        terminal.note(f"    {step}")
+        self.shown.note(f"    {step}")
 
     async def _server(self) -> Host:
         return await self._hosts.host(await active_on(self._hosts, self._site.design, mariadb.NAME))
