@@ -7,10 +7,13 @@ lab_spec   the lab for a cluster file, and its start
 lab_bmcs   the BMCs and outlets of that lab
 """
 
+import asyncio
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import cached_property
 from pathlib import Path
+from typing import TypeVar
 
 from quorate import terminal
 from quorate.cluster import loading
@@ -32,6 +35,7 @@ from quorate.services.blocks import backup_schedule
 from quorate.services.identity import ADMIN_SECRET
 from quorate.site import own_files
 
+Result = TypeVar("Result")
 DEFAULT_FILE = Path("examples/lab.yaml")
 """Used if it exists in the current folder: in a checkout, or after `quorate examples`."""
 
@@ -177,3 +181,12 @@ class Site:
         endpoints = [Endpoint(name, str(cluster.ssh_address(name)), cluster.ssh_user) for name in cluster.all_hosts]
         config = self.folder / "ssh_config"
         return Hosts(endpoints, config if config.exists() else None)
+
+    def run(self, work: Callable[[Hosts], Awaitable[Result]]) -> Result:
+        """Runs work on the hosts in an event loop of its own, and closes the connections."""
+
+        async def connected() -> Result:
+            async with self.hosts() as hosts:
+                return await work(hosts)
+
+        return asyncio.run(connected())

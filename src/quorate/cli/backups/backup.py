@@ -25,7 +25,6 @@ app = typer.Typer(invoke_without_command=True)
 def register(commands: typer.Typer) -> None:
     """Adds the commands."""
     commands.add_typer(app, name="backup")
-    app.command()(extract)
 
 
 @app.callback()
@@ -127,6 +126,9 @@ def clean(yes: Yes = False, file: ClusterFile = DEFAULT_FILE) -> None:
         else:
             terminal.out(f"Deleted the temporary MariaDB on {name}, {result}.")
     terminal.out(f"Replaced databases deleted: {deleted}")
+
+
+app.command()(extract)
 
 
 def _as_json(name: str, found: Backup | Unusable) -> dict[str, Any]:
