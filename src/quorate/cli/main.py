@@ -46,7 +46,7 @@ MODULES = {
     "report": "testing.report",
     "examples": "files.examples",
 }
-"""The module of this package that implements each command."""
+"""The module of this package that implements each command: as a function of its name, or with subcommands as `app`."""
 
 
 def commands(wanted: str = "") -> typer.Typer:
@@ -65,8 +65,12 @@ def commands(wanted: str = "") -> typer.Typer:
     if wanted and not known:
         outline.register(app)
         return app
-    for module in dict.fromkeys([MODULES[wanted]] if wanted in MODULES else [] if known else MODULES.values()):
-        importlib.import_module(f"quorate.cli.{module}").register(app)
+    for name in [wanted] if wanted in MODULES else [] if known else MODULES:
+        module = importlib.import_module(f"quorate.cli.{MODULES[name]}")
+        if hasattr(module, "app"):
+            app.add_typer(module.app, name=name)
+        else:
+            app.command()(getattr(module, name))
     app.command()(version)
     return app
 

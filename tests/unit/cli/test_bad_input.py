@@ -4,18 +4,14 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-import typer
 from typer.testing import CliRunner
 
-from quorate.cli.changing import converge
-from quorate.cli.files import cluster
+from quorate.cli.main import commands
 from quorate.credentials.authority import Authority, certificates_of
 from quorate.errors import InputError
 from quorate.site import Site
 
-app = typer.Typer()
-cluster.register(app)
-converge.register(app)
+app = commands()
 FILE = """\
 cluster: lab
 nodes: {a: {bmc: {ipmi: 192.0.2.1}}, b: {bmc: {ipmi: 192.0.2.2}}, c: {bmc: {ipmi: 192.0.2.3}}}

@@ -5,15 +5,13 @@ from datetime import date
 from pathlib import Path
 
 import pytest
-import typer
 from typer.testing import CliRunner
 
 from quorate.cli.checking import check
+from quorate.cli.main import commands
 from quorate.errors import InputError
 
-app = typer.Typer()
-check.register(app)
-app.command()(lambda: None)  # with one command only typer would leave its name out
+app = commands()
 EXAMPLES = Path(__file__).parents[3] / "examples"
 GOOD, MISTAKES = EXAMPLES / "two-rooms.yaml", EXAMPLES / "two-rooms-mistakes.yaml"
 

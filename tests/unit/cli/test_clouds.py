@@ -4,17 +4,15 @@ import stat
 from pathlib import Path
 
 import pytest
-import typer
 from ruamel.yaml import YAML
 from typer.testing import CliRunner
 
-from quorate.cli.files import cluster
+from quorate.cli.main import commands
 from quorate.errors import InputError
 from quorate.services.identity import ADMIN_SECRET
 from quorate.site import Site, clouds
 
-app = typer.Typer()
-cluster.register(app)
+app = commands()
 FILE = "cluster: lab\nnodes: [a, b, c]\nservices: {database: , identity: }\n"
 
 

@@ -4,11 +4,9 @@ import json
 from pathlib import Path
 
 import pytest
-import typer
 from typer.testing import CliRunner
 
-from quorate.cli.changing import converge
-from quorate.cli.checking import check
+from quorate.cli.main import commands
 from quorate.cloud import applying
 from quorate.converge import Outcome
 from quorate.errors import HostError, InputError
@@ -34,9 +32,7 @@ def file(tmp_path: Path) -> Path:
 
 def run(*words: str | Path) -> tuple[int, str, str]:
     """The exit status, standard output and standard error."""
-    app = typer.Typer()
-    converge.register(app)
-    check.register(app)
+    app = commands()
     done = CliRunner().invoke(app, list(map(str, words)))
     return done.exit_code, done.stdout, done.stderr
 
@@ -83,8 +79,7 @@ def test_outside_the_lab_no_default_address_counts_as_a_bmc(
     """Fencing would send a password to whatever machine has the address."""
     file.write_text("cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {database: }\n")
     monkeypatch.setattr(applying, "apply", lambda _site, _shown, **_: Outcome())
-    app = typer.Typer()
-    converge.register(app)
+    app = commands()
     refused = CliRunner().invoke(app, [command, "--file", str(file)]).exception
     assert isinstance(refused, InputError)
     assert "the BMC address of ctl1 and ctl2 and ctl3 is missing" in str(refused)

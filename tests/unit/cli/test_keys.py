@@ -4,19 +4,15 @@ import contextlib
 from pathlib import Path
 
 import pytest
-import typer
 from typer.testing import CliRunner
 
-from quorate.cli.changing import keys
-from quorate.cli.files import cluster
+from quorate.cli.main import commands
 from quorate.credentials.keyring import KeyRing
 from quorate.errors import InputError
 from quorate.operations import rotation
 from quorate.site import Site
 
-app = typer.Typer()
-cluster.register(app)
-keys.register(app)
+app = commands()
 
 
 @pytest.fixture

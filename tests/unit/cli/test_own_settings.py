@@ -4,11 +4,9 @@ import json
 from pathlib import Path
 
 import pytest
-import typer
 from typer.testing import CliRunner
 
-from quorate.cli.checking import check
-from quorate.cli.files import cluster
+from quorate.cli.main import commands
 from quorate.errors import InputError
 from quorate.site import Site, load
 from quorate.steps.host import files
@@ -41,9 +39,7 @@ def file(tmp_path: Path) -> Path:
 
 def run(*words: str | Path) -> tuple[int, str, str]:
     """The exit status, standard output and standard error, with the message of a user's mistake."""
-    app = typer.Typer()
-    cluster.register(app)
-    check.register(app)
+    app = commands()
     done = CliRunner().invoke(app, list(map(str, words)))
     if isinstance(done.exception, InputError):
         return done.exception.exit_status, done.stdout, str(done.exception)

@@ -5,12 +5,11 @@ from dataclasses import replace
 from unittest import mock
 
 import pytest
-import typer
 from tests.unit.node.health.reports import SITE, conditions, healthy, result
 from typer.testing import CliRunner
 
 from quorate import live
-from quorate.cli.watching import status
+from quorate.cli.main import commands
 from quorate.cloud import health
 from quorate.design import evacuation, monitoring
 from quorate.hosts.facts import HostState, SqlState
@@ -33,7 +32,7 @@ def shown(tmp_path, monkeypatch):
     """Gives the verdict, the text and the JSON."""
     monkeypatch.setattr(live, "unmet", lambda *_: [])
     (file := tmp_path / "cloud.yaml").write_bytes(SITE.path.read_bytes())
-    status.register(app := typer.Typer())
+    app = commands("status")
 
     def show(reports=None, age=1, up=NODES, **survey):
         cinder = frozenset(monitoring.cinder_programs(SITE.cluster))
@@ -43,7 +42,9 @@ def shown(tmp_path, monkeypatch):
         files[evacuation.REPORT] = 0, {"problems": [], "servers": servers, "age": 42}
         found = health.judge(SITE, STATE, {"ctl1": HostState("ctl1", sql=sql, reports=files)})
         monkeypatch.setattr(health, "look", mock.AsyncMock(return_value=found))
-        text, data = (CliRunner().invoke(app, ["--file", str(file), "--output", each]) for each in ("text", "json"))
+        text, data = (
+            CliRunner().invoke(app, ["status", "--file", str(file), "--output", each]) for each in ("text", "json")
+        )
         answer = json.loads(data.stdout)
         assert text.exit_code == data.exit_code == (answer["verdict"] != "healthy") == ("Healthy" not in text.stdout)
         return answer["verdict"], text.stdout, answer

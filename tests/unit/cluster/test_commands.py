@@ -4,17 +4,15 @@ import json
 from pathlib import Path
 
 import pytest
-import typer
 from typer.testing import CliRunner
 
-from quorate.cli.files import cluster
+from quorate.cli.main import commands
 from quorate.cluster.findings import ClusterFileError
 from quorate.cluster.loading import load
 from quorate.credentials.secrets import Secrets
 from quorate.errors import InputError
 
-app = typer.Typer()
-cluster.register(app)
+app = commands()
 LAB = "cluster: lab\nnodes: [a, b, c]\nservices: {database: }\n"
 
 

@@ -19,7 +19,7 @@ from quorate.proof.evidence import read
 from .known import changed, conf, three
 
 app = typer.Typer()
-check.register(app)
+app.command()(check.check)
 BY_HAND = Path(__file__).parent / "clusters/by-hand"
 HAND = (
     "--cib",

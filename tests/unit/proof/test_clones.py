@@ -138,7 +138,7 @@ ONE_SERVICE = (
 
 def run_check(*arguments):
     app = typer.Typer()
-    check.register(app)
+    app.command()(check.check)
     return CliRunner().invoke(app, [str(each) for each in arguments], env={"COLUMNS": "200"})
 
 

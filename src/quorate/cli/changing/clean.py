@@ -14,11 +14,6 @@ from quorate.steps.removal import aside
 from quorate.steps.removal.aside import Aside
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(clean)
-
-
 def clean(
     yes: Annotated[bool, typer.Option("--yes", help="Don't ask.")] = False,
     file: ClusterFile = DEFAULT_FILE,

@@ -19,12 +19,6 @@ HAS_CHANGES = 3
 """An exit status. 2 means bad input."""
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the commands."""
-    app.command()(plan)
-    app.command()(apply)
-
-
 def plan(
     file: ClusterFile = DEFAULT_FILE,
     output: Output = Format.TEXT,

@@ -27,11 +27,6 @@ from quorate.terminal.styled import Screen, red
 app = typer.Typer(help="Compare and rotate the keys of the Identity service.", no_args_is_help=True)
 
 
-def register(commands: typer.Typer) -> None:
-    """Adds the commands."""
-    commands.add_typer(app, name="keys")
-
-
 Names = Annotated[
     list[str] | None, typer.Argument(help="The key repositories to rotate. Default: all.", metavar="[NAME]...")
 ]

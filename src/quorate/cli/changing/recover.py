@@ -14,11 +14,6 @@ from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import only_one
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(recover)
-
-
 def recover(
     service: Annotated[str, typer.Argument(help="A service with replicated data, such as `database`.")],
     node: Annotated[

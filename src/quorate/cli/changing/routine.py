@@ -25,12 +25,6 @@ Service = Annotated[str, typer.Argument(help="A service of the cluster file.", s
 Yes = Annotated[bool, typer.Option("--yes", help="Don't ask.")]
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the commands."""
-    for command in (maintain, move, restart):
-        app.command()(command)
-
-
 def maintain(
     node: Annotated[str, typer.Argument(help="A controller or compute node.", show_default=False)],
     end: Annotated[bool, typer.Option("--end", help="Let the node run services again.")] = False,

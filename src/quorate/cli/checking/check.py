@@ -97,11 +97,6 @@ def _today() -> date:
     return datetime.now(UTC).date()
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(check)
-
-
 def check(
     files: Annotated[
         list[Path] | None,

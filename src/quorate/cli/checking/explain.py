@@ -12,11 +12,6 @@ from quorate.proof.lint.rule import Rule
 from quorate.terminal.styled import bold, dim, show
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(explain)
-
-
 def _codes(incomplete: str) -> list[tuple[str, str]]:
     return [(rule.code, rule.demand) for rule in all_rules() if rule.code.startswith(incomplete)]
 

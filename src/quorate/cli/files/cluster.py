@@ -1,19 +1,10 @@
 """`quorate init`, `show` and `schema`: the secrets next to the cluster file, the complete file, and its keys."""
 
-import typer
-
 from quorate import terminal
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cluster.keys.json_schema import json_schema
 from quorate.cluster.text import writing
 from quorate.site import DEFAULT_FILE, Site, clouds, load
-
-
-def register(app: typer.Typer) -> None:
-    """Adds the commands."""
-    app.command()(init)
-    app.command()(show)
-    app.command()(schema)
 
 
 def init(file: ClusterFile = DEFAULT_FILE) -> None:

@@ -20,11 +20,6 @@ CONTROLLERS = 3
 NEW_FILE = "Name a new file in a folder that you can write to."
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(discover)
-
-
 def discover(
     hosts: Annotated[list[str], typer.Argument(metavar="HOST...", help="Each as [USER@]HOST[:PORT].")],
     compute_node: Annotated[list[str] | None, typer.Option(metavar="HOST", help="A compute node. Repeatable.")] = None,

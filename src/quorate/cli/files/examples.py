@@ -10,11 +10,6 @@ from quorate import terminal
 from quorate.errors import InputError
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(examples)
-
-
 def _packaged() -> dict[str, str]:
     """The example files by name."""
     found = resources.files("quorate").joinpath("examples").iterdir()

@@ -29,11 +29,6 @@ CLOUD_READY_TIMEOUT = 900.0
 """Seconds until a cluster with all services is ready again. In the lab, its nodes share a few processors."""
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(demo)
-
-
 def demo(
     file: ClusterFile = DEFAULT_FILE,
     began: Annotated[

@@ -28,11 +28,6 @@ from quorate.site import DEFAULT_FILE, Site
 from quorate.terminal.styled import Screen
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(drill)
-
-
 def drill(
     fault: Annotated[
         str,

@@ -31,11 +31,6 @@ from quorate.terminal.styled import Screen, judged, red
 app = typer.Typer(help="Run a copy of the cluster on this machine, to test failures on.", no_args_is_help=True)
 
 
-def register(commands: typer.Typer) -> None:
-    """Adds the commands."""
-    commands.add_typer(app, name="lab")
-
-
 NO_EFFECT = "no effect, everything that depends on it is redundant"
 STARTING = "The nodes are starting; `quorate status` shows when the cluster is ready."
 SAVED_STATE = ("secrets/*", "tls*/**/*", "clouds.yaml", "backup-*", pending.FILE)

@@ -44,11 +44,6 @@ app = typer.Typer(
 )
 
 
-def register(commands: typer.Typer) -> None:
-    """Adds the commands."""
-    commands.add_typer(app, name="report")
-
-
 @app.command(DEFAULT)
 def write_page(
     paths: Annotated[

@@ -23,11 +23,6 @@ from quorate.verify.running import Workers
 WITHOUT_SERVERS = re.compile(r"tempest\.api\.(identity|image|network|object_storage)\.(?!v2\.test_images_dependency)")
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(verify)
-
-
 def verify(
     file: ClusterFile = DEFAULT_FILE,
     full: Annotated[bool, typer.Option("--full", help="Run all API tests instead of the smoke tests.")] = False,

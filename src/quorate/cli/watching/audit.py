@@ -12,11 +12,6 @@ from quorate.reconcile.audit import Audit, look
 from quorate.site import DEFAULT_FILE, Site
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(audit)
-
-
 def audit(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None:
     """Compare the records of Nova, Cinder, Neutron and Placement with the compute nodes. Changes nothing.
 

@@ -24,11 +24,6 @@ BESIDE = {
 """The beginnings of the names of further units."""
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(logs)
-
-
 def logs(
     service: Annotated[
         str | None, typer.Argument(help="A service, `cluster`, or a unit such as `haproxy`.", show_default="all")

@@ -16,12 +16,6 @@ from quorate.monitoring.server import Server
 from quorate.site import DEFAULT_FILE, Site
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the commands."""
-    app.command()(serve)
-    app.command()(monitoring)
-
-
 def serve(
     listen: Annotated[str, typer.Option(metavar="ADDRESS", help="An address or name of this machine.")] = "127.0.0.1",
     port: Annotated[int, typer.Option(min=0, max=65535, help="0 chooses a free one.")] = 8470,

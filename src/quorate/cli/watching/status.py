@@ -21,11 +21,6 @@ from quorate.steps.removal import aside
 from quorate.terminal.styled import Part, Screen, bold, judged, line, lines, red
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(status)
-
-
 def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> None:
     """Show nodes, quorum, links, fencing, services, replication and failures.
 
