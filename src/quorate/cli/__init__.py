@@ -12,7 +12,7 @@ testing   the commands that test a cluster, and the lab
 main       entry point; turns errors into messages and exit statuses
 outline    the commands with their summaries, for `--help` and completion
 reference  docs/commands.md, from the help of all commands
-site       the options `--file` and `--output`
+site       the options `--file`, `--output` and `--yes`
 moment     moments and durations, as people write them
 progress   progress on a terminal, or as plain lines
 signals    clean shutdown at SIGTERM and SIGHUP

@@ -1,4 +1,4 @@
-"""The options `--file` and `--output`, which most commands share."""
+"""The options `--file`, `--output` and `--yes`, which most commands share."""
 
 import enum
 from pathlib import Path
@@ -18,3 +18,4 @@ ClusterFile = Annotated[
     Path, typer.Option("--file", "-f", envvar="QUORATE_FILE", help="The cluster file.", show_default=False)
 ]
 Output = Annotated[Format, typer.Option("--output", "-o", help="Output format.")]
+Yes = Annotated[bool, typer.Option("--yes", help="Don't ask.")]

@@ -3,6 +3,10 @@
 applying     `plan` and `apply`, for controllers and compute nodes
 upgrade      `upgrade`: its blockers, the servers that can't move, and the hosts in turn
 maintenance  `maintain`, with a comparison of the records before and after
+keys         `keys`: the comparison, rotation and revocation of Identity's keys
+checking     what `check` examines, and its answer to `--what-if`
+check_input  the files that `check` gets, in any form
+journals     the journals of a service, for `logs`
 health       everything that `status` reports, and its verdict
 last_survey  what `check` remembers of the last `status`
 """

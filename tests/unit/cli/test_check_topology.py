@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from quorate.cli.checking import check
 from quorate.cli.main import commands
+from quorate.cloud import checking
 from quorate.errors import InputError
 
 app = commands()
@@ -18,7 +18,7 @@ GOOD, MISTAKES = EXAMPLES / "two-rooms.yaml", EXAMPLES / "two-rooms-mistakes.yam
 
 @pytest.fixture(autouse=True)
 def before_the_waivers_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(check, "_today", lambda: date(2026, 12, 1))
+    monkeypatch.setattr(checking, "_today", lambda: date(2026, 12, 1))
 
 
 def run(*arguments: str | Path) -> tuple[int, str]:

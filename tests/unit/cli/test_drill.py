@@ -9,8 +9,8 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from quorate.cli.main import commands
-from quorate.cli.site import Format
 from quorate.cli.testing import drill, drill_sequences
+from quorate.cli.testing.drill_table import Display
 from quorate.drill.faults import FAULTS
 from quorate.drill.report import model
 from quorate.drill.run.ordering import Options
@@ -137,4 +137,4 @@ def test_a_drill_of_another_cluster_is_not_held_again_here(tmp_path: Path) -> No
     site = Site.open(file)
     past = replay.SavedSeries(tmp_path, site.cluster.model_copy(update={"name": "other"}), None, (), ())
     with pytest.raises(InputError, match="of cluster other"):
-        drill_sequences.repeat_saved(site, past, Options(), Format.TEXT, shrink=False)
+        drill_sequences.repeat_saved(site, past, Options(), Display(), shrink=False)

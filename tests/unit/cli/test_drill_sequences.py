@@ -9,6 +9,7 @@ import pytest
 
 from quorate.cli.site import Format
 from quorate.cli.testing import drill_sequences
+from quorate.cli.testing.drill_table import Display
 from quorate.cloud import applying
 from quorate.drill import report
 from quorate.drill.faults.targets import Target
@@ -63,11 +64,11 @@ class Cluster:
 
 
 def draw(site: Site, output: Format = Format.TEXT, seed: int | None = 3) -> list[Attempt]:
-    return list(drill_sequences.run_random(site, DEFAULTS, output, seconds=3600, seed=seed, keep_going=False))
+    return list(drill_sequences.run_random(site, DEFAULTS, Display(output), seconds=3600, seed=seed, keep_going=False))
 
 
 def again(site: Site, folder: Path, output: Format = Format.TEXT, *, shrink: bool = False) -> bool:
-    return drill_sequences.repeat_saved(site, replay.read(folder), DEFAULTS, output, shrink=shrink)
+    return drill_sequences.repeat_saved(site, replay.read(folder), DEFAULTS, Display(output), shrink=shrink)
 
 
 def sequences(site: Site, what: str) -> list[Path]:

@@ -32,7 +32,7 @@ def test_new_keys_are_saved_and_the_effect_is_printed(file: Path, monkeypatch: p
         return fresh
 
     monkeypatch.setattr(rotation, "revoke", revoke)
-    monkeypatch.setattr("quorate.cli.changing.keys.only_one", contextlib.nullcontext)  # it would connect to the hosts
+    monkeypatch.setattr("quorate.cloud.keys.only_one", contextlib.nullcontext)  # it would connect to the hosts
     done = CliRunner().invoke(app, ["keys", "revoke", "--file", str(file)])
     assert done.exit_code == 0
     assert "all keys are new on a, b, c. Every user has to log in again." in done.stdout

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.cli.checking import check_input
+from quorate.cloud import check_input
 from quorate.cluster.loading import load
 from quorate.errors import InputError
 from quorate.proof import services

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from lxml import etree
 
-from quorate.cli.checking import check_input
+from quorate.cloud import check_input
 from quorate.proof.evidence import Documents, Evidence, EvidenceError, Text, read, recognition
 from quorate.proof.lint.run import lint
 

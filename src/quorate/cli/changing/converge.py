@@ -12,7 +12,6 @@ from quorate.cli.changing import plan_output
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cloud import applying
-from quorate.progress import Silent
 from quorate.site import DEFAULT_FILE, Site
 
 HAS_CHANGES = 3
@@ -56,7 +55,7 @@ def apply(
     site = Site.open(file)
     site.warn()
     site.require_bmcs()
-    shown = Silent() if quiet else progress()
+    shown = progress(quiet=quiet)
     outcome = applying.apply(site.enter(), shown, verbose=verbose, max_outage=limit)
     stores = [] if outcome.maintenance else asyncio.run(applying.verify_stores(site, shown))
     outcome.notices += stores

@@ -7,7 +7,7 @@ import typer
 
 from quorate import terminal
 from quorate.cli.progress import progress
-from quorate.cli.site import ClusterFile
+from quorate.cli.site import ClusterFile, Yes
 from quorate.errors import InputError
 from quorate.operations.copies import OfBrokers, OfVolume, of_service
 from quorate.site import DEFAULT_FILE, Site
@@ -20,7 +20,7 @@ def recover(
         str | None,
         typer.Option("--from", help="The node whose copy to keep. Default: only show the choices.", metavar="NODE"),
     ] = None,
-    yes: Annotated[bool, typer.Option("--yes", help="Don't ask.")] = False,
+    yes: Yes = False,
     file: ClusterFile = DEFAULT_FILE,
 ) -> None:
     """Continue with one copy of a service's data, after a split brain or the final loss of a node.

@@ -1,6 +1,5 @@
 """`quorate maintain`, `move` and `restart`: routine work, which shows its effects on clients first."""
 
-import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Annotated
 
@@ -9,7 +8,7 @@ import typer
 from quorate import terminal
 from quorate.cli.changing import effects
 from quorate.cli.progress import progress
-from quorate.cli.site import ClusterFile
+from quorate.cli.site import ClusterFile, Yes
 from quorate.cloud import maintenance
 from quorate.cluster.findings import suggestion
 from quorate.design.model import ServiceDesign
@@ -22,7 +21,6 @@ from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import only_one
 
 Service = Annotated[str, typer.Argument(help="A service of the cluster file.", show_default=False)]
-Yes = Annotated[bool, typer.Option("--yes", help="Don't ask.")]
 
 
 def maintain(
@@ -82,24 +80,20 @@ def _service(site: Site, name: str) -> ServiceDesign:
 
 
 def _run(site: Site, prepare: Callable[[Hosts], Awaitable[Work]], *, yes: bool) -> None:
-    async def announce() -> Work:
-        async with site.hosts() as hosts:
-            work = await prepare(hosts)
+    async def announce(hosts: Hosts) -> Work:
+        work = await prepare(hosts)
         effects.show(by_service(site.design, work.effects))
         return work
 
-    async def do(agreed: Work | None) -> None:
-        async with site.hosts() as hosts:
-            work = await prepare(hosts)  # the cluster may have changed during the question
-            if agreed is None:
-                effects.show(by_service(site.design, work.effects))
-            elif (agreed.title, agreed.effects) != (work.title, work.effects):
-                raise Refused("the cluster has changed since the question", todo="Run the same command again.")
-            with progress().phase(work.title) as say:
-                await work.do(say)
-                await routine.wait_for_services(hosts, site.design, say)
+    async def do(hosts: Hosts) -> None:
+        work = await (prepare if agreed else announce)(hosts)  # the cluster may have changed during the question
+        if agreed and (agreed.title, agreed.effects) != (work.title, work.effects):
+            raise Refused("the cluster has changed since the question", todo="Run the same command again.")
+        with progress().phase(work.title) as say:
+            await work.do(say)
+            await routine.wait_for_services(hosts, site.design, say)
 
     with only_one(site.enter()):
-        if agreed := None if yes else asyncio.run(announce()):
+        if agreed := None if yes else site.run(announce):
             typer.confirm(f"{agreed.title}?", abort=True)
-        asyncio.run(do(agreed))
+        site.run(do)

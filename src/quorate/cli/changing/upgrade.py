@@ -9,9 +9,9 @@ import typer
 from quorate import terminal
 from quorate.cli.backups import backup
 from quorate.cli.changing import effects
-from quorate.cli.changing.routine import Yes, require_host
+from quorate.cli.changing.routine import require_host
 from quorate.cli.progress import progress
-from quorate.cli.site import ClusterFile
+from quorate.cli.site import ClusterFile, Yes
 from quorate.cloud.upgrade import Stuck, announce, carry_out
 from quorate.errors import Refused
 from quorate.live.effects import Effect

@@ -1,7 +1,6 @@
 """`check` and `explain`.
 
 check           `check`: weaknesses, predicted failures and recovery times
-check_input     the files that `check` gets, in any form
 check_output    the result of a check as text, JSON and SARIF
 check_topology  the results from the dependency graph: downtime, pairs of failures, fixes
 check_why       `check --why`: where a resource runs, or why it is stopped

@@ -301,13 +301,13 @@ def as_json(examined: Examined, topology: dict[str, Any] | None = None) -> str:
     )
 
 
-def what_if_as_json(
+def what_if_as_data(
     names: Sequence[str], consequences: Sequence[Consequence] | None, prediction: Prediction | None
-) -> str:
-    """The effect of one failure as JSON; null for the graph or the scheduler if it has no prediction."""
+) -> dict[str, Any]:
+    """The effect of one failure for JSON; null for the graph or the scheduler if it has no prediction."""
     graph = None if consequences is None else [asdict(each) for each in consequences]
     scheduler = _prediction(prediction) if prediction else None
-    return json.dumps({"fails": names, "graph": graph, "scheduler": scheduler}, indent=2)
+    return {"fails": names, "graph": graph, "scheduler": scheduler}
 
 
 def _prediction(each: Prediction) -> dict[str, Any]:

@@ -13,6 +13,7 @@ import typer
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile
 from quorate.cli.testing import drill, lab
+from quorate.cli.testing.drill_table import Display
 from quorate.cloud import applying
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.run.ordering import DEFAULTS, Options
@@ -54,7 +55,7 @@ def demo(
         probe = block_storage.NAME if server.has_volume else compute.NAME
         # A comparison of the replicas would take many minutes, and doesn't concern the server's users.
         options = Options(probe=(probe,), thorough=False, patience=CLOUD_READY_TIMEOUT)
-    verdicts = drill.run_drills(site, FAULT, _target(site, server), options=options)
+    verdicts = drill.run_drills(site, FAULT, _target(site, server), options, Display())
     console = Screen()
     if server:
         for line in (*_seen_by_users(server, verdicts[0]), *_dashboard(site)):

@@ -9,21 +9,21 @@ import typer
 
 from quorate import terminal
 from quorate.cli import moment
-from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cli.testing import drill_sequences, drill_table
+from quorate.cli.testing.drill_table import Display
 from quorate.cluster.findings import suggestion
 from quorate.drill import report
 from quorate.drill.faults import FAULTS, overlap
 from quorate.drill.faults.targets import ALL
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.run import ordering, runner
-from quorate.drill.run.ordering import ANY_WORK, DEFAULTS, Options
+from quorate.drill.run.ordering import ANY_WORK, Options
 from quorate.drill.sequences import campaign
 from quorate.drill.sequences.campaign import Attempt
+from quorate.drill.sequences.replay import read
 from quorate.drill.spec import REPAIR_LIMIT
 from quorate.errors import InputError, Refused
-from quorate.progress import Silent
 from quorate.site import DEFAULT_FILE, Site
 from quorate.terminal.styled import Screen
 
@@ -134,7 +134,7 @@ def drill(
     if shrink and not replay:
         raise InputError("`--shrink` needs a series that failed", todo="name its folder: `--replay FOLDER --shrink`")
     seconds = moment.seconds(span)
-    past = drill_sequences.read(replay) if replay else None
+    past = read(replay.absolute()) if replay else None
     if fault and fault not in FAULTS:
         raise InputError(
             f"there is no fault `{fault}`", todo=suggestion(fault, FAULTS) or "`quorate drill --list` prints the faults"
@@ -152,8 +152,8 @@ def drill(
         servers=servers,
         during=during,
         one_out=one_out,
-        verbose=verbose,
     )
+    display = Display(output, verbose=verbose)
     chosen = options.fault(fault) if fault else None
     site = Site.open(file)
     if chosen:
@@ -166,18 +166,18 @@ def drill(
         )
     site.enter()
     if past:
-        kept = drill_sequences.repeat_saved(site, past, options, output, shrink=shrink)
+        kept = drill_sequences.repeat_saved(site, past, options, display, shrink=shrink)
         raise typer.Exit(0 if kept else 1)
     if chance:
         held = drill_sequences.run_random(
-            site, options, output, seconds=seconds, seed=seed, keep_going=keep_going, count=count
+            site, options, display, seconds=seconds, seed=seed, keep_going=keep_going, count=count
         )
         kept = campaign.none_failed(held)
     elif everything:
-        held = run_all(site, fault=fault, options=options, output=output)
+        held = run_all(site, fault, options, display)
         kept = campaign.all_kept(held)
     else:
-        verdicts = run_drills(site, fault, on, count=count or 1, options=options, output=output)
+        verdicts = run_drills(site, fault, on, options, display, count or 1)
         kept = all(verdict.kept for verdict in verdicts)
     if output is Format.JSON and not chance:
         reports = [as_data(each) for each in held] if everything else [report.as_json(each) for each in verdicts]
@@ -199,40 +199,26 @@ def as_data(held: Attempt) -> dict[str, Any]:
     }
 
 
-def run_drills(
-    site: Site,
-    fault: str,
-    on: str,
-    *,
-    count: int = 1,
-    options: Options = DEFAULTS,
-    output: Format = Format.TEXT,
-) -> Sequence[Verdict]:
+def run_drills(site: Site, fault: str, on: str, options: Options, display: Display, count: int = 1) -> list[Verdict]:
     """Runs `count` drills one after another and prints each verdict. Raises QuorateError."""
-    quiet = output is Format.JSON
-    console = Screen(quiet=quiet)
 
     async def all_of_them() -> list[Verdict]:
         verdicts: list[Verdict] = []
         async with ordering.ordered(site, options, options.fault(fault), on) as ordered:
-            async for verdict in runner.repeat(ordered, count, Silent() if quiet else progress()):
-                report.show(verdict, console, verbose=options.verbose)
+            async for verdict in runner.repeat(ordered, count, display.progress):
+                display.verdict(verdict)
                 verdicts.append(verdict)
         return verdicts
 
     verdicts = asyncio.run(all_of_them())
-    drill_table.draw(site, console)
+    drill_table.draw(site, display.console)
     if count > 1:
-        report.show_series(verdicts, console)
+        report.show_series(verdicts, display.console)
     return verdicts
 
 
-def run_all(
-    site: Site, *, fault: str = "", options: Options = DEFAULTS, output: Format = Format.TEXT
-) -> Sequence[Attempt]:
+def run_all(site: Site, fault: str, options: Options, display: Display) -> Sequence[Attempt]:
     """Runs every fault that the site supports, or one, on its usual targets. Prints a table. Raises QuorateError."""
-    quiet = output is Format.JSON
-    console = Screen(quiet=quiet)
 
     async def all_of_them() -> list[Attempt]:
         held: list[Attempt] = []
@@ -240,15 +226,12 @@ def run_all(
             programme = campaign.programme([FAULTS[fault]] if fault else FAULTS.values(), first)
             if fault and not programme:
                 raise InputError(f"{fault} has no usual target in this cluster", todo="name one with `--on`")
-            async for each in campaign.run(first, programme, Silent() if quiet else progress()):
-                if each.verdict:
-                    report.show(each.verdict, console, verbose=options.verbose)
-                else:
-                    console.print(f"{each.fault} on {each.on}: {each.why}")
+            async for each in campaign.run(first, programme, display.progress):
+                display.attempt(each)
                 held.append(each)
         return held
 
     held = asyncio.run(all_of_them())
-    drill_table.show_matrix(held, console)
-    drill_table.draw(site, console)
+    drill_table.show_matrix(held, display.console)
+    drill_table.draw(site, display.console)
     return held

@@ -5,19 +5,16 @@ import dataclasses
 import itertools
 import secrets
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from pathlib import Path
+from collections.abc import Callable, Iterable, Sequence
 
 from quorate import terminal
-from quorate.cli.progress import progress
-from quorate.cli.site import Format
 from quorate.cli.testing import drill_table
+from quorate.cli.testing.drill_table import Display
 from quorate.cloud import applying
 from quorate.cluster.text import writing
-from quorate.drill import report
-from quorate.drill.faults import FAULTS, overlap
+from quorate.drill.faults import FAULTS
 from quorate.drill.run import ordering
-from quorate.drill.run.ordering import ANY_WORK, Options
+from quorate.drill.run.ordering import Options
 from quorate.drill.run.saved import DrillStep
 from quorate.drill.sequences import campaign, random_faults, replay, series, shrinking
 from quorate.drill.sequences.campaign import Attempt
@@ -25,25 +22,17 @@ from quorate.drill.sequences.replay import SavedSeries
 from quorate.drill.sequences.series import Series
 from quorate.drill.spec import Drill, Interrupted
 from quorate.errors import InputError, QuorateError, Refused
-from quorate.progress import Progress, Silent
 from quorate.site import Site
-from quorate.terminal.styled import Screen
 
 SEEDS = 1_000_000
-
-
-def read(folder: Path) -> SavedSeries:
-    """See `replay.read`. Raises InputError."""
-    return replay.read(folder.absolute())
 
 
 class _SeriesRunner:
     """Runs series of drills on a site and prints each result."""
 
-    def __init__(self, site: Site, options: Options, quiet: bool) -> None:
-        self._site, self._options = site, options
-        self.console = Screen(quiet=quiet)
-        self.shown: Progress = Silent() if quiet else progress()
+    def __init__(self, site: Site, options: Options, display: Display) -> None:
+        self._site, self._options, self._display = site, options, display
+        self._started = time.monotonic()
 
     def run(
         self,
@@ -56,9 +45,9 @@ class _SeriesRunner:
         async def run_series() -> Series:
             async with ordering.ordered(self._site, self._options) as drill:
                 current, steps = begin(drill)
-                held = series.run(drill, steps, current, self.shown, over=over, keep_going=keep_going)
+                held = series.run(drill, steps, current, self._display.progress, over=over, keep_going=keep_going)
                 async for each in held:
-                    self._show(each)
+                    self._display.attempt(each)
                 return current
 
         return asyncio.run(run_series())
@@ -68,23 +57,33 @@ class _SeriesRunner:
 
         async def wait() -> None:
             async with ordering.ordered(self._site, self._options) as drill:
-                with self.shown.phase("Wait until the cluster is ready again") as say:
+                with self._display.progress.phase("Wait until the cluster is ready again") as say:
                     await campaign.ready_again(drill, say)
 
         asyncio.run(wait())
-        applying.apply(self._site, self.shown)
+        applying.apply(self._site, self._display.progress)
 
-    def _show(self, held: Attempt) -> None:
-        if held.verdict:
-            report.show(held.verdict, self.console, verbose=self._options.verbose)
-        else:
-            self.console.print(f"{held.fault} on {held.on}: {held.why}")
+    @property
+    def seconds(self) -> float:
+        """The time since its creation."""
+        return time.monotonic() - self._started
+
+    def conclude(self, current: Series) -> None:
+        """Prints the summary and the folder of the series, and updates the report of all drills."""
+        console = self._display.console
+        drill_table.show_matrix(current.attempts, console)
+        drill_table.show_summary(current.attempts, self.seconds, console)
+        drill_table.draw(self._site, console)
+        if self._display.is_json:
+            terminal.out_json({**current.document(), "folder": str(current.folder)})
+        again = f"; repeat it with `quorate drill --replay {current.folder}`" if current.failed else ""
+        console.print(f"Saved in {current.folder}{again}")
 
 
 def run_random(
     site: Site,
     options: Options,
-    output: Format,
+    display: Display,
     *,
     seconds: float,
     seed: int | None,
@@ -93,36 +92,27 @@ def run_random(
 ) -> Sequence[Attempt]:
     """Runs random drills and starts no new one after `seconds`, or after `count`. Raises QuorateError."""
     chosen = secrets.randbelow(SEEDS) if seed is None else seed
-    series_runner = _SeriesRunner(site, options, quiet=output is Format.JSON)
-    started = time.monotonic()
+    series_runner = _SeriesRunner(site, options, display)
 
     def begin(drill: Drill) -> tuple[Series, Iterable[DrillStep]]:
         among = random_faults.choices(campaign.programme(FAULTS.values(), drill), drill)
-        steps = _draw(among, drill, options, chosen)
+        steps = random_faults.draw_for(among, drill, options, chosen)
         if (first := next(steps, None)) is None:
             raise Refused(
                 "this site supports no random fault", todo="`quorate drill --list` shows where each is allowed"
             )
         faults = f"{len({step.fault for step in among})} faults on {len(among)} targets"
         only = options.during or options.one_out
-        series_runner.console.print(f"Seed {chosen}: {'overlapping faults' if only else faults}")
+        display.console.print(f"Seed {chosen}: {'overlapping faults' if only else faults}")
         current = series.create(drill, f"random-{chosen}", seed=chosen)
         return current, itertools.islice(itertools.chain([first], steps), count)
 
-    current = series_runner.run(begin, over=lambda: time.monotonic() - started >= seconds, keep_going=keep_going)
-    _conclude(site, current, series_runner.console, output, time.monotonic() - started)
+    current = series_runner.run(begin, over=lambda: series_runner.seconds >= seconds, keep_going=keep_going)
+    series_runner.conclude(current)
     return current.attempts
 
 
-def _draw(among: Sequence[DrillStep], drill: Drill, options: Options, seed: int) -> Iterator[DrillStep]:
-    work = overlap.WORK if options.during in ("", ANY_WORK) else (options.during,)
-    overlaps = random_faults.draw_overlaps(among, drill, seed, work, one_out=options.one_out)
-    if options.during or options.one_out:
-        return overlaps
-    return random_faults.mixed(random_faults.draw(among, seed), overlaps, seed)
-
-
-def repeat_saved(site: Site, past: SavedSeries, options: Options, output: Format, *, shrink: bool) -> bool:
+def repeat_saved(site: Site, past: SavedSeries, options: Options, display: Display, *, shrink: bool) -> bool:
     """Repeats a drill, or a series up to its failure. Returns whether all drills were kept. Raises QuorateError."""
     if past.cluster.name != site.cluster.name:
         raise InputError(
@@ -132,17 +122,16 @@ def repeat_saved(site: Site, past: SavedSeries, options: Options, output: Format
         )
     rate = ",".join(f"{service}={rate:g}" for service, rate in past.rates.items())
     options = dataclasses.replace(options, probe=tuple(past.rates), rate=rate, thorough=past.thorough)
-    series_runner = _SeriesRunner(site, options, quiet=output is Format.JSON)
+    series_runner = _SeriesRunner(site, options, display)
     if writing.spell(past.cluster) != writing.spell(site.cluster):
-        series_runner.console.print("The cluster file has changed since. The current one is used.")
+        display.console.print("The cluster file has changed since. The current one is used.")
     if shrink:
-        return _shrink(site, past, series_runner, output)
-    started = time.monotonic()
+        return _shrink(past, series_runner, display)
     current = series_runner.run(lambda drill: (_new_series(drill, past), past.steps))
-    _conclude(site, current, series_runner.console, output, time.monotonic() - started)
+    series_runner.conclude(current)
     found = replay.differences(past.reports, current.attempts)
     for line in found or ["Same result as before."]:
-        series_runner.console.print(line)
+        display.console.print(line)
     return campaign.all_kept(current.attempts)
 
 
@@ -150,23 +139,22 @@ def _new_series(drill: Drill, past: SavedSeries) -> Series:
     return series.create(drill, "replay", seed=past.seed, after=str(past.folder))
 
 
-def _shrink(site: Site, past: SavedSeries, series_runner: _SeriesRunner, output: Format) -> bool:
+def _shrink(past: SavedSeries, series_runner: _SeriesRunner, display: Display) -> bool:
     """Searches for the shortest series that still fails. Returns true if the whole series no longer fails."""
     tried: list[tuple[Sequence[DrillStep], Series]] = []
-    started = time.monotonic()
 
     def fails(steps: Sequence[DrillStep]) -> bool:
         if tried:
             series_runner.restore()
         listed = ", ".join(map(str, steps))
-        series_runner.console.print(f"Trying {len(steps)} of {len(past.steps)} drills: {listed}")
+        display.console.print(f"Trying {len(steps)} of {len(past.steps)} drills: {listed}")
         current = series_runner.run(lambda drill: (_new_series(drill, past), steps))
         tried.append((steps, current))
         return current.failed is not None
 
     if not fails(past.steps):
-        _conclude(site, tried[0][1], series_runner.console, output, time.monotonic() - started)
-        series_runner.console.print("The series no longer fails, so there is nothing to shorten.")
+        series_runner.conclude(tried[0][1])
+        display.console.print("The series no longer fails, so there is nothing to shorten.")
         return campaign.all_kept(tried[0][1].attempts)
     try:
         shrinking.shortest(past.steps, fails)
@@ -176,19 +164,8 @@ def _shrink(site: Site, past: SavedSeries, series_runner: _SeriesRunner, output:
     except QuorateError as error:
         ended = f"The search stopped early, so there may be a shorter series: {error}"
     steps, current = min((each for each in tried if each[1].failed), key=lambda each: len(each[0]))
-    _conclude(site, current, series_runner.console, output, time.monotonic() - started)
+    series_runner.conclude(current)
     listed = ", ".join(map(str, steps))
     for line in (f"Shortest failing series: {len(steps)} of {len(past.steps)} drills: {listed}", ended):
-        series_runner.console.print(line)
+        display.console.print(line)
     return False
-
-
-def _conclude(site: Site, current: Series, console: Screen, output: Format, taken: float) -> None:
-    """Prints the summary and the folder of the series, and updates the report of all drills."""
-    drill_table.show_matrix(current.attempts, console)
-    drill_table.show_summary(current.attempts, taken, console)
-    drill_table.draw(site, console)
-    if output is Format.JSON:
-        terminal.out_json({**current.document(), "folder": str(current.folder)})
-    again = f"; repeat it with `quorate drill --replay {current.folder}`" if current.failed else ""
-    console.print(f"Saved in {current.folder}{again}")

@@ -1,11 +1,13 @@
-"""Tables of `quorate drill`: the list of faults, and the results of a series of drills."""
+"""The output of `quorate drill`: the list of faults, verdicts, and the results of a series of drills."""
 
 from collections.abc import Sequence
 
 from rich.table import Table
 
 from quorate import terminal
+from quorate.cli.progress import progress
 from quorate.cli.site import Format
+from quorate.drill import report
 from quorate.drill.faults import FAMILIES, Fault
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.report import rendering
@@ -16,6 +18,25 @@ from quorate.terminal.styled import Part, Screen, bold, green, line, red, yellow
 
 _FENCED = {"nobody": "no", "it may be": "may be", "it must be": "yes"}
 """Shorter forms of the values in JSON, as in docs/drills.md."""
+
+
+class Display:
+    """Where drills show their progress and their verdicts. With JSON as the output, both are left out."""
+
+    def __init__(self, output: Format = Format.TEXT, *, verbose: bool = False) -> None:
+        self.is_json, self._verbose = output is Format.JSON, verbose
+        self.console, self.progress = Screen(quiet=self.is_json), progress(quiet=self.is_json)
+
+    def verdict(self, verdict: Verdict) -> None:
+        """Prints a verdict."""
+        report.show(verdict, self.console, verbose=self._verbose)
+
+    def attempt(self, held: Attempt) -> None:
+        """Prints the verdict of a drill, or the reason why it has none."""
+        if held.verdict:
+            self.verdict(held.verdict)
+        else:
+            self.console.print(f"{held.fault} on {held.on}: {held.why}")
 
 
 def show_faults(console: Screen, output: Format) -> None:

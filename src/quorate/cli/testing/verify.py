@@ -12,7 +12,6 @@ from quorate import terminal
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.errors import InputError
-from quorate.progress import Silent
 from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import locked
 from quorate.verify import results, selection, tempest
@@ -51,7 +50,7 @@ def verify(
         )
     if junit and (junit.is_dir() or not os.access(junit.parent, os.W_OK)):
         raise InputError(f"{junit} can't be written", where="--junit", todo="Name a file in an existing folder.")
-    shown = Silent() if output is Format.JSON else progress()
+    shown = progress(quiet=output is Format.JSON)
     with locked(site, "verify.lock", "`quorate verify`"):
         with shown.phase("Select Tempest's tests"):
             run = Run(site, Workers(tempest.python(), empty_folder(site), site.authority.public_ca), shown)

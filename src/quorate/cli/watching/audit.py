@@ -1,6 +1,5 @@
 """`quorate audit`: the differences between OpenStack's databases and the compute nodes."""
 
-import asyncio
 import dataclasses
 
 import typer
@@ -22,12 +21,7 @@ def audit(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> Non
         todo = "`quorate status` checks the controllers."
         raise InputError("this cluster has no compute nodes to compare", where=str(file), todo=todo)
 
-    async def ask() -> Audit:
-        async with site.hosts() as hosts:
-            return await look(hosts, site.design)
-
-    site.enter()
-    found = asyncio.run(ask())
+    found = site.enter().run(lambda hosts: look(hosts, site.design))
     if output is Format.JSON:
         terminal.out_json(dataclasses.asdict(found))
     else:

@@ -1,6 +1,5 @@
 """`quorate status`: the current state of the cluster, as tables or JSON."""
 
-import asyncio
 import dataclasses
 
 import typer
@@ -29,11 +28,7 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
     """
     site = Site.open(file).enter()
 
-    async def look() -> health.Health:
-        async with site.hosts() as hosts:
-            return await health.look(site, hosts, twice=True)
-
-    found = asyncio.run(look())
+    found = site.run(lambda hosts: health.look(site, hosts, twice=True))
     state, missing = found.state, found.missing
     if output is Format.JSON:
         unneeded = [aside.as_json(each) for each in found.set_aside]
@@ -99,7 +94,6 @@ def show(design: Design, found: health.Health) -> None:
             table.add_row(name, judged(word, word == members.UP))
         console.print()
         console.print(table)
-
     if groups := found.groups():
         table = Table("Part", "State", box=None)
         for title, states in groups.items():

@@ -32,8 +32,6 @@ class Options:
     during: str = ""
     """The work that each fault interrupts, or `ANY_WORK`."""
     one_out: bool = False
-    verbose: bool = False
-    """Whether the terminal gets everything that the report has."""
 
     def fault(self, name: str) -> Fault:
         """A fault with these overlaps. Raises InputError."""

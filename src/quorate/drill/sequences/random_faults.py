@@ -11,6 +11,7 @@ import random
 from collections.abc import Iterable, Iterator, Sequence
 
 from quorate.drill.faults import FAULTS, KILL, POWER_LOSS, Fault, Lost, overlap
+from quorate.drill.run.ordering import ANY_WORK, Options
 from quorate.drill.run.overlap import obstacle
 from quorate.drill.run.saved import DrillStep
 from quorate.drill.spec import Drill
@@ -108,3 +109,12 @@ def _places(on: str, fault: Fault, drill: Drill) -> Iterator[str]:
         yield on
     else:
         yield from (f"{host}:{service.name}" for host in service.hosts)
+
+
+def draw_for(among: Sequence[DrillStep], drill: Drill, options: Options, seed: int) -> Iterator[DrillStep]:
+    """Only overlaps if the options ask for them, and otherwise single faults mixed with overlaps."""
+    work = overlap.WORK if options.during in ("", ANY_WORK) else (options.during,)
+    overlaps = draw_overlaps(among, drill, seed, work, one_out=options.one_out)
+    if options.during or options.one_out:
+        return overlaps
+    return mixed(draw(among, seed), overlaps, seed)
