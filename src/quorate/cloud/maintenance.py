@@ -1,12 +1,12 @@
 """Planned work on a host with servers. The records are compared with the compute nodes before and after it."""
 
-from quorate import terminal
 from quorate.hosts import Hosts
 from quorate.operations import draining, routine
 from quorate.operations.routine import Work
 from quorate.progress import Say
 from quorate.reconcile.audit import Audit, look
 from quorate.site import Site
+from quorate.terminal import one_line
 
 
 async def free(site: Site, hosts: Hosts, node: str) -> Work:
@@ -19,12 +19,12 @@ async def free(site: Site, hosts: Hosts, node: str) -> Work:
     async def do(say: Say) -> None:
         await work.do(say)
         await routine.wait_for_services(hosts, site.design, say)
-        await warn_of_changes(site, hosts, before)
+        await warn_of_changes(site, hosts, before, say)
 
     return Work(work.title, work.effects, do)
 
 
-async def warn_of_changes(site: Site, hosts: Hosts, before: Audit) -> None:
-    """Prints the differences that planned work has left."""
+async def warn_of_changes(site: Site, hosts: Hosts, before: Audit, say: Say) -> None:
+    """Reports the differences that planned work has left."""
     for each in (await look(hosts, site.design)).since(before):
-        terminal.out("!", terminal.one_line(each.text))
+        say(f"! {one_line(each.text)}")

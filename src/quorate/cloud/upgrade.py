@@ -127,7 +127,8 @@ async def carry_out(site: Site, plan: Plan, shown: Progress) -> Stuck:
                 say("waiting until the cloud is healthy")
                 await _await_health(site, hosts, each.name)
         if plan.before:
-            await maintenance.warn_of_changes(site, hosts, plan.before)
+            with shown.phase("Compare the records with the compute nodes") as say:
+                await maintenance.warn_of_changes(site, hosts, plan.before, say)
     return left_out
 
 

@@ -22,11 +22,6 @@ from quorate.terminal.styled import Screen
 app = typer.Typer(invoke_without_command=True)
 
 
-def register(commands: typer.Typer) -> None:
-    """Adds the commands."""
-    commands.add_typer(app, name="backup")
-
-
 @app.callback()
 def backup(
     context: typer.Context,

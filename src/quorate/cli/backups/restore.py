@@ -35,11 +35,6 @@ class Into(enum.StrEnum):
     SCRATCH = "scratch"
 
 
-def register(commands: typer.Typer) -> None:
-    """Adds the command."""
-    commands.command()(restore)
-
-
 def restore(
     name: Name = None,
     databases: Annotated[

@@ -20,11 +20,6 @@ from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import only_one
 
 
-def register(app: typer.Typer) -> None:
-    """Adds the command."""
-    app.command()(upgrade)
-
-
 def upgrade(
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only show the updates and the blockers.")] = False,
     backup_to: Annotated[str | None, typer.Option(metavar="FOLDER", help="As `--to` of `quorate backup`.")] = None,
