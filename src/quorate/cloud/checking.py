@@ -171,19 +171,19 @@ def predict(subject: Subject, what: str) -> Aftermath | Reaction:
             todo="Write `--what-if fail:ctl1` or `--what-if fail:ctl1,ctl2`. "
             "Other changes are `return:NODE`, `standby:NODE`, `move:RESOURCE=NODE` and `maintenance:`.",
         )
-    parts = _parts(subject, what, names)
+    parts = _parts(subject, names)
     consequences = topology.what_if(subject.topology.study, parts) if subject.topology and parts else None
     return Aftermath(subject, names, parts, consequences)
 
 
-def _parts(subject: Subject, what: str, names: list[str]) -> tuple[str, ...]:
+def _parts(subject: Subject, names: list[str]) -> tuple[str, ...]:
     """The named parts of the topology, or none if a name is a Pacemaker resource."""
     if subject.topology is None or all(name in subject.evidence.nodes for name in names):
         return tuple(names) if subject.topology else ()
     pacemaker = subject.evidence.pacemaker
     if pacemaker and any(name in pacemaker.primitives or name in pacemaker.holders for name in names):
         return ()
-    return topology.parse_failures(what, subject.topology.study.tree)
+    return topology.known_parts(names, subject.topology.study.tree)
 
 
 def draw(subject: Subject, picture: Path) -> None:

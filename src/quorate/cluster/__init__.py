@@ -12,6 +12,7 @@ twins     a site's cluster file, adapted to the lab
 model       the complete cluster as typed data
 facility    the facility as typed data, with default failure rates and repair times
 findings    findings with position and fix, and suggestions for misspelt names
+graphs      the order and the cycles of dependencies
 units       durations and sizes with their units, `30s` and `2GiB`
 interfaces  the port and the adapter that the name of an interface shows
 

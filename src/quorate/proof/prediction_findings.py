@@ -1,14 +1,15 @@
 """Findings from the scheduler's predictions and the time budget, in the same form as those of lint."""
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
+from quorate.cluster.findings import Severity
 from quorate.proof.budget import Budget
 from quorate.proof.evidence import Evidence, Spot
 from quorate.proof.evidence.pacemaker import Colocation
 from quorate.proof.lint.history import blocking
 from quorate.proof.lint.resources import LEFT_FAILED
-from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Rule, Severity, described, fix_for
+from quorate.proof.lint.rule import ERROR, WARNING, Hit, Rule, described
 from quorate.proof.lint.run import Finding
 from quorate.proof.scheduler import Effect, Prediction
 from quorate.proof.scheduler.returning import Return
@@ -37,15 +38,14 @@ class Predicted:
         return (each for each in self.predictions if each.failure.size == 1)
 
 
-Check = Callable[[Predicted], Found]
+Check = Callable[[Predicted], Iterator[Hit]]
 PREDICTION_RULES: dict[str, tuple[Rule, Check]] = {}
 """By code."""
 
 
 def _rule(code: str, severity: Severity) -> Callable[[Check], Check]:
     def decorate(function: Check) -> Check:
-        rule = described(code, severity, function, lambda _: iter(()))
-        PREDICTION_RULES[code] = (replace(rule, subject=SUBJECT), function)
+        PREDICTION_RULES[code] = described(code, severity, function, SUBJECT), function
         return function
 
     return decorate
@@ -55,9 +55,7 @@ def findings(predicted: Predicted) -> Iterable[Finding]:
     """All findings, in the order of the rules."""
     for rule, check in PREDICTION_RULES.values():
         for hit in check(predicted):
-            if isinstance(hit, Hit):
-                todo = fix_for(hit.todo or rule.fix, predicted.evidence.pacemaker)
-                yield Finding(rule.code, rule.severity, rule.subject, hit.where, hit.what, rule.why, todo)
+            yield Finding.of(rule, hit, predicted.evidence.pacemaker)
 
 
 def _where(predicted: Predicted, name: str = "") -> Spot:
@@ -66,7 +64,7 @@ def _where(predicted: Predicted, name: str = "") -> Spot:
 
 
 @_rule("never-runs", ERROR)
-def every_service_runs(predicted: Predicted) -> Found:
+def every_service_runs(predicted: Predicted) -> Iterator[Hit]:
     """Every service runs while nothing has failed.
 
     Pacemaker's scheduler leaves a part of this service stopped, although all nodes are healthy.
@@ -80,7 +78,7 @@ def every_service_runs(predicted: Predicted) -> Found:
 
 
 @_rule("single-point-of-failure", ERROR)
-def one_failure_is_survived(predicted: Predicted) -> Found:
+def one_failure_is_survived(predicted: Predicted) -> Iterator[Hit]:
     """Every service recovers from any single failure without an operator.
 
     Pacemaker's scheduler predicts that the service stays down after this failure.
@@ -93,7 +91,7 @@ def one_failure_is_survived(predicted: Predicted) -> Found:
             if effect is Effect.GONE and service not in predicted.never_run and not each.unnoticed:
                 by_cause.setdefault((each.failure.name, *_why(predicted, each, service)), []).append(service)
     for (failure, why, todo), services in by_cause.items():
-        what = f"if {failure} fails, {_listed(services)} stay{_s(services)} down: {why}"
+        what = f"if {failure} fails, {', '.join(services)} {'stay' if services[1:] else 'stays'} down: {why}"
         yield Hit(_where(predicted, failure), what, todo)
 
 
@@ -102,7 +100,7 @@ def _why(predicted: Predicted, each: Prediction, service: str) -> tuple[str, str
     if each.ignored:
         return _left_alone(predicted, each.ignored)
     if each.stuck:
-        return f"no device can fence {_listed(each.stuck)}, and {each.without_fencing}", ""
+        return f"no device can fence {', '.join(each.stuck)}, and {each.without_fencing}", ""
     if not each.quorate:
         return "the remaining nodes have no quorum", ""
     if blocked := _recorded(predicted, each, service):
@@ -137,7 +135,7 @@ def _recorded(predicted: Predicted, each: Prediction, service: str) -> dict[str,
 
 
 @_rule("return-interrupts", WARNING)
-def returning_nodes_interrupt_nothing(predicted: Predicted) -> Found:
+def returning_nodes_interrupt_nothing(predicted: Predicted) -> Iterator[Hit]:
     """The return of a node after its failure interrupts no service.
 
     When the node joins the cluster again, Pacemaker stops this service on healthy nodes. So one failure causes two
@@ -162,7 +160,7 @@ def returning_nodes_interrupt_nothing(predicted: Predicted) -> Found:
 
 
 @_rule("stay-together", WARNING)
-def resources_part_again(predicted: Predicted) -> Found:
+def resources_part_again(predicted: Predicted) -> Iterator[Hit]:
     """Resources that a colocation keeps apart separate again when a failed node returns.
 
     Their stickiness outweighs the colocation, so they stay on one node. The next failure then takes both.
@@ -180,7 +178,7 @@ def resources_part_again(predicted: Predicted) -> Found:
 
 
 @_rule("failure-unnoticed", ERROR)
-def every_failure_is_detected(predicted: Predicted) -> Found:
+def every_failure_is_detected(predicted: Predicted) -> Iterator[Hit]:
     """Pacemaker detects every failure of a resource.
 
     The instance that clients use has no monitor. If it fails, Pacemaker still counts it as running.
@@ -193,7 +191,7 @@ def every_failure_is_detected(predicted: Predicted) -> Found:
 
 
 @_rule("objective-missed", ERROR)
-def objectives_can_be_met(predicted: Predicted) -> Found:
+def objectives_can_be_met(predicted: Predicted) -> Iterator[Hit]:
     """The expected outage after a failure is within the service's objective.
 
     The steps of the recovery add up to more than the objective allows. Their times come from the configuration or from
@@ -209,7 +207,7 @@ def objectives_can_be_met(predicted: Predicted) -> Found:
 
 
 @_rule("monitor-too-slow", WARNING)
-def monitors_are_frequent_enough(predicted: Predicted) -> Found:
+def monitors_are_frequent_enough(predicted: Predicted) -> Iterator[Hit]:
     """The interval of a monitor is shorter than the service's objective.
 
     If a process fails right after a monitor, only the next monitor detects it. The interval alone is then longer than
@@ -223,11 +221,3 @@ def monitors_are_frequent_enough(predicted: Predicted) -> Found:
             what = f"{each.service}: detecting a failed process takes up to {first.seconds:g} s"
             what += f", but the objective is {each.objective:g} s"
             yield Hit(_where(predicted, each.service), what)
-
-
-def _listed(names: Iterable[str]) -> str:
-    return ", ".join(names)
-
-
-def _s(names: list[str]) -> str:
-    return "s" if len(names) == 1 else ""

@@ -8,7 +8,6 @@ from quorate.cluster.model import Cluster
 from quorate.node.evacuation.stages import OVERDUE
 from quorate.proof.budget import FENCING
 from quorate.proof.dependencies.hardware import Hardware
-from quorate.proof.dependencies.tree import Tree
 
 MEMBERSHIP = 2.2
 """Token time-outs until Corosync has a new membership."""
@@ -87,7 +86,7 @@ def unfenced(cluster: Cluster, _recorded: str) -> Iterator[tuple[Path, str]]:
         return
     graph = Hardware(cluster)
     gates = {name: [graph.alive(name), *graph.fencing_levels(name)] for name in cluster.compute_nodes}
-    tree = Tree(graph.gates, {}, {}, graph.parts, {}, {}, {}, {}, ())
+    tree = graph.tree()
     parts = []
     for part in cluster.facility.parts:
         if part in tree.parts and any(map(tree.failing([part]).issuperset, gates.values())):

@@ -1,7 +1,6 @@
 """Findings about a site's networks, backups and servers, from its cluster file and the results in its state folder."""
 
 from collections.abc import Callable, Iterator
-from dataclasses import replace
 from urllib.parse import urlsplit
 
 from quorate.cluster.findings import Path
@@ -9,7 +8,7 @@ from quorate.cluster.loading import DEFAULT, Loaded
 from quorate.cluster.model import Api, Cluster, Use, fronts
 from quorate.proof import servers
 from quorate.proof.evidence import Spot
-from quorate.proof.lint.rule import ERROR, WARNING, Rule, described
+from quorate.proof.lint.rule import ERROR, WARNING, Hit, Rule, described
 from quorate.proof.lint.run import Finding
 
 DATABASE: Path = ("services", "database")
@@ -89,12 +88,7 @@ def backup_failing(_cluster: Cluster, failing: str) -> Iterator[tuple[Path, str]
 
 
 SITE_RULES: dict[str, tuple[Rule, Check]] = {
-    code: (
-        replace(
-            described(code, ERROR if check is servers.too_slow else WARNING, check, lambda _: iter(())), subject=subject
-        ),
-        check,
-    )
+    code: (described(code, ERROR if check is servers.too_slow else WARNING, check, subject), check)
     for code, subject, check in (
         ("shared-network", "network", shared_network),
         ("no-backup", "backup", no_backup),
@@ -133,9 +127,8 @@ def findings(
     bmcs = (file.origins.get(("nodes", name, "bmc", "ipmi"), "") for name in cluster.nodes)
     is_site = bool(cluster.facility.parts) and not any(origin.startswith(DEFAULT) for origin in bmcs)
     return [
-        Finding(rule.code, rule.severity, rule.subject, spot, what, rule.why, rule.fix)
+        Finding.of(rule, Hit(Spot(source, file.line(path), str(path[1])), what))
         for rule, check in SITE_RULES.values()
         if is_site or check not in (shared_network, no_backup)
         for path, what in check(cluster, recorded.get(check, ""))
-        for spot in (Spot(source, file.line(path), str(path[1])),)
     ]

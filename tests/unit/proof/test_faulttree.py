@@ -208,7 +208,10 @@ def test_what_if() -> None:
     found = site()
     failing = {
         said: {
-            each.service: each.verdict for each in topology.what_if(found, topology.parse_failures(said, found.tree))
+            each.service: each.verdict
+            for each in topology.what_if(
+                found, topology.known_parts(said.removeprefix("fail:").replace(" ", "").split(","), found.tree)
+            )
         }
         for said in ("fail:oob", "fail:feed-a", "fail:ctl1", "fail:ctl3", "fail:ctl1,ctl2", "fail:ctl1, ctl1:bmc", "z2")
     }
@@ -231,7 +234,7 @@ def test_a_fenced_node_needs_no_further_fencing() -> None:
 
 def test_what_if_with_an_unknown_part() -> None:
     with pytest.raises(InputError) as caught:
-        topology.parse_failures("fail:sw-aa", site().tree)
+        topology.known_parts(["sw-aa"], site().tree)
     assert "Did you mean `sw-a`?" in caught.value.todo
 
 

@@ -6,9 +6,9 @@ from typing import Any
 
 from quorate.errors import InputError
 from quorate.proof.evidence import Evidence
-from quorate.proof.evidence.pacemaker import FOREVER
+from quorate.proof.evidence.pacemaker import FOREVER, score_text
 from quorate.proof.scheduler.scores import has_recorded_state
-from quorate.proof.scheduler.why import Answer, Place, Reason, explain, score_text
+from quorate.proof.scheduler.why import Answer, Place, Reason, explain
 
 
 def why(evidence: Evidence, resource: str, node: str | None, form: str) -> str:

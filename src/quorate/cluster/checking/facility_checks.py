@@ -2,10 +2,12 @@
 
 import re
 from collections.abc import Iterator
+from graphlib import CycleError
 
 from quorate.cluster.facility import Kind
 from quorate.cluster.filling.provider_networks import PROVIDER_NETWORKS
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.graphs import children_first
 from quorate.cluster.interfaces import port
 from quorate.cluster.keys.schema import WrittenCluster, WrittenHost
 from quorate.cluster.keys.schema_facility import SECTIONS, WrittenFacility, WrittenNeed, WrittenRack
@@ -161,26 +163,17 @@ def _example(word: str, name: str) -> str:
 
 def _dependency_cycles(cluster: Cluster, references: list[tuple[Path, str, str]]) -> Iterator[Problem]:
     """Parts and nodes that need each other: none could ever start, and the dependency graph would have no end."""
-    done: set[_Needed] = set()
-    for first in [(name, True) for name in (*cluster.facility.parts, *cluster.all_hosts)]:
-        path = {first: _above(first, cluster)} if first not in done else {}
-        while path:
-            last, above = next(reversed(path.items()))
-            following = next((other for other in above if other not in done), None)
-            if following in path:
-                cycle = dict.fromkeys(name for name, _ in [*path][[*path].index(following) :])
-                what = f"these parts depend on each other in a cycle: {', '.join(map(quoted, cycle))}"
-                means = "After a failure of one, none of them could start again."
-                todo = "Make one of them depend on another part."
-                own, needed = _place(following[0], cluster), [*cycle, *cycle][1]
-                named = (at for at, word, name in references if name == needed and at[: len(own) + 1] == (*own, word))
-                yield Problem("circle", next(named, own), what, means, todo, at_key=True)
-                return
-            if following is None:
-                done.add(last)
-                del path[last]
-            else:
-                path[following] = _above(following, cluster)
+    starts = [(name, True) for name in (*cluster.facility.parts, *cluster.all_hosts)]
+    try:
+        children_first(starts, lambda each: _above(each, cluster))
+    except CycleError as error:
+        cycle = [*dict.fromkeys(name for name, _ in error.args[1])]
+        what = f"these parts depend on each other in a cycle: {', '.join(map(quoted, cycle))}"
+        means = "After a failure of one, none of them could start again."
+        todo = "Make one of them depend on another part."
+        own, needed = _place(cycle[0], cluster), [*cycle, *cycle][1]
+        named = (at for at, word, name in references if name == needed and at[: len(own) + 1] == (*own, word))
+        yield Problem("circle", next(named, own), what, means, todo, at_key=True)
 
 
 def _above(needed: _Needed, cluster: Cluster) -> Iterator[_Needed]:

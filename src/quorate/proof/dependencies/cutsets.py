@@ -21,7 +21,10 @@ are freed after their last use. The result is exact up to the requested order, w
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from graphlib import CycleError
 from itertools import product
+
+from quorate.cluster.graphs import children_first
 
 
 @dataclass(frozen=True)
@@ -104,6 +107,10 @@ class CutSets:
             for parts in product(*(self.classes[i] for i in cut)):
                 yield frozenset(parts)
 
+    def singles(self, top: str) -> list[str]:
+        """The parts that fail a top alone."""
+        return [part for i in _bits(self._cuts[top].one) for part in self.classes[i]]
+
     def count(self, top: str) -> tuple[int, ...]:
         """The number of cut sets of parts, for each order."""
         sizes = [len(members) for members in self.classes]
@@ -163,27 +170,15 @@ def cut_sets(gates: Mapping[str, Gate], tops: Iterable[str], order: int = 2, mos
 
 def _ordered(gates: Mapping[str, Gate], tops: Iterable[str]) -> list[str]:
     """The gates below the tops, children first. Raises Cyclic."""
-    ordered: list[str] = []
-    done: set[str] = set()
-    for top in tops:
-        if top not in gates or top in done:
-            continue
-        path = {top: iter(gates[top].children)}
-        while path:
-            name, children = next(reversed(path.items()))
-            for child in children:
-                if child in path:
-                    around = list(path)
-                    raise Cyclic(around[around.index(child) :])
-                if child in gates and child not in done:
-                    path[child] = iter(gates[child].children)
-                    break
-            else:
-                if gates[name].fails_at < 1:
-                    raise ValueError(f"the gate {name} fails even if no part has failed")
-                done.add(name)
-                ordered.append(name)
-                del path[name]
+    try:
+        ordered = children_first(
+            filter(gates.__contains__, tops), lambda name: filter(gates.__contains__, gates[name].children)
+        )
+    except CycleError as error:
+        raise Cyclic(error.args[1]) from None
+    for name in ordered:
+        if gates[name].fails_at < 1:
+            raise ValueError(f"the gate {name} fails even if no part has failed")
     return ordered
 
 

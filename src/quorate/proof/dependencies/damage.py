@@ -90,5 +90,4 @@ def machine_graph(design: Design, cluster: Cluster) -> MachineGraph:
         for network in cluster.networks.values()
         if network.gateway
     }
-    tree = Tree(builder.gates, builder.words, builder.codes, builder.parts, {}, {}, {}, {}, ())
-    return MachineGraph(tree, alive, bmcs, links, gateways, outlets)
+    return MachineGraph(builder.tree(), alive, bmcs, links, gateways, outlets)

@@ -11,6 +11,7 @@ from datetime import timedelta
 from math import prod
 
 from quorate.cluster.facility import YEAR
+from quorate.cluster.graphs import children_first
 from quorate.cluster.keys.schema import DEPENDS_ON
 from quorate.proof.dependencies.cutsets import CutSets
 from quorate.proof.dependencies.tree import BALANCED, Component, Tree
@@ -126,7 +127,7 @@ CONFIRMED = timedelta(hours=1)
 
 def takeovers_a_year(tree: Tree, cuts: CutSets, service: str) -> float:
     """How often per year the service, or one on which it depends, fails over successfully."""
-    fatal = {part for cut in cuts.merged(tree.tops[service]) if len(cut) == 1 for part in cuts.classes[cut[0]]}
+    fatal = set(cuts.singles(tree.tops[service]))
     hit: dict[str, float] = {}
     for group in {*required_services(service), "front"} & {*tree.active}:
         if group == "front" and not behind_front(tree, service):
@@ -134,9 +135,8 @@ def takeovers_a_year(tree: Tree, cuts: CutSets, service: str) -> float:
         nodes = tree.active[group]
         of_group: dict[str, float] = {}
         for node in nodes:
-            for cut in cuts.merged(tree.left[group, node]):
-                for part in cuts.classes[cut[0]] if len(cut) == 1 else ():
-                    of_group[part] = of_group.get(part, 0.0) + 1 / len(nodes)
+            for part in cuts.singles(tree.left[group, node]):
+                of_group[part] = of_group.get(part, 0.0) + 1 / len(nodes)
         for part, share in of_group.items():
             hit[part] = min(1.0, hit.get(part, 0.0) + share)
     return sum(
@@ -148,13 +148,8 @@ def takeovers_a_year(tree: Tree, cuts: CutSets, service: str) -> float:
 
 def behind_front(tree: Tree, service: str) -> bool:
     """Whether clients reach the service, or one on which it depends, through the API address."""
-    reached, stack = set(), [tree.tops[service]]
-    while stack:
-        name = stack.pop()
-        if name not in reached and name in tree.gates:
-            reached.add(name)
-            stack += tree.gates[name].children
-    return BALANCED in reached
+    gates = tree.gates
+    return BALANCED in children_first([tree.tops[service]], lambda name: gates[name].children if name in gates else ())
 
 
 def required_services(service: str) -> set[str]:

@@ -364,7 +364,7 @@ class Builder(Hardware):
         """The failures of a gate, by one or two parts, that don't fail any gate in `but_not`."""
         if name in self.gates:
             return name
-        tree = Tree(self.gates, {}, {}, self.parts, {}, {}, {}, {}, ())
+        tree = self.tree()
         found = cut_sets(self.gates, [gate, *but_not], 2)
         children = []
         for number, cut in enumerate(found.merged(gate)):
@@ -418,10 +418,7 @@ def _undeclared(cluster: Cluster) -> Iterator[str]:
             yield f"the switches of network {network.name} (`via` of its links)"
         if network.subnets:
             yield f"the routers between the subnets of {network.name}"
-    for part in cluster.facility.of_kind(Kind.SWITCH, Kind.ROUTER):
-        if "power" not in part.needs:
-            yield f"the power supply of {part.kind} {part.name}"
-    for part in cluster.facility.of_kind(Kind.PDU):
+    for part in (*cluster.facility.of_kind(Kind.SWITCH, Kind.ROUTER), *cluster.facility.of_kind(Kind.PDU)):
         if "power" not in part.needs:
             yield f"the power supply of {part.kind} {part.name}"
     if nodes and any(node.bmc.via for node in nodes):

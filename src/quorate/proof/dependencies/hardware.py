@@ -13,7 +13,7 @@ from quorate.cluster.keys.schema_facility import SECTIONS
 from quorate.cluster.model import Bmc, Cluster, FenceDevice, Host, Link, Use
 from quorate.proof.dependencies import adapters
 from quorate.proof.dependencies.cutsets import Gate
-from quorate.proof.dependencies.tree import Component
+from quorate.proof.dependencies.tree import Component, Tree
 
 NO_ADDRESS = IPv4Interface(0)
 BMC_NETWORK = "bmc-network"
@@ -28,6 +28,10 @@ class Hardware:
     words: dict[str, str] = field(default_factory=dict)
     codes: dict[str, str] = field(default_factory=dict)
     parts: dict[str, Component] = field(default_factory=dict)
+
+    def tree(self) -> Tree:
+        """The graph so far, without services."""
+        return Tree(self.gates, self.words, self.codes, self.parts, {}, {}, {}, {}, ())
 
     # Parts and their dependencies
 

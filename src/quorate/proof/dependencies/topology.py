@@ -151,10 +151,9 @@ def _single(cluster: Cluster, tree: Tree, cuts: CutSets, waivers: Sequence[Waive
     """The parts that take down a service alone: one weakness per cause, the largest downtime first."""
     hit: dict[str, list[str]] = {}
     for name, top in tree.tops.items():
-        for cut in cuts.merged(top):
-            for part in cuts.classes[cut[0]] if len(cut) == 1 else ():
-                if tree.parts[part].known:
-                    hit.setdefault(part, []).append(name)
+        for part in cuts.singles(top):
+            if tree.parts[part].known:
+                hit.setdefault(part, []).append(name)
     found: dict[object, _Cause] = {}
     for part, hurt in hit.items():
         down = tree.failing([part])
@@ -204,10 +203,9 @@ def _rings(tree: Tree, cuts: CutSets, waivers: Sequence[Waiver]) -> list[Weaknes
     found = []
     for node in tree.members:
         rings = f"rings {node}"
-        singles = [part for cut in cuts.merged(rings) if len(cut) == 1 for part in cuts.classes[cut[0]]]
         # This finding is about cabling, so the dependencies of a switch don't count.
         kinds = (Kind.CARD, Kind.NIC, Kind.SWITCH)
-        parts = [part for part in singles if tree.parts[part].kind in kinds]
+        parts = [part for part in cuts.singles(rings) if tree.parts[part].kind in kinds]
         if len(tree.gates[rings].children) < 2 or not parts:
             continue
         parts.sort(key=lambda name: -tree.parts[name].unavailability)
@@ -285,12 +283,8 @@ class Consequence:
     """The duration of a failover; None for an outage until a repair, or for no outage."""
 
 
-def parse_failures(text: str, tree: Tree) -> tuple[str, ...]:
-    """Parses `fail:switch-a,ctl2`. Raises InputError, with a suggestion."""
-    names = [name.strip() for name in text.removeprefix("fail:").split(",") if name.strip()]
-    if not names:
-        todo = "Name one or more parts, for example `--what-if fail:sw-n1,ctl2`."
-        raise InputError("no part is given", where="--what-if", todo=todo)
+def known_parts(names: Sequence[str], tree: Tree) -> tuple[str, ...]:
+    """The parts of `--what-if`, each once. Raises InputError, with a suggestion."""
     for name in names:
         if name not in tree.parts:
             todo = suggestion(name, tree.parts)
@@ -310,8 +304,8 @@ def what_if(found: Study, failed: Sequence[str]) -> list[Consequence]:
         if top in down:
             consequences.append(_outage(tree, name, failed))
             continue
-        before = {part for cut in found.cuts.of(top) if len(cut) == 1 for part in cut}
-        now = {part for cut in alone.of(top) for part in cut} if top in left else set()
+        before = set(found.cuts.singles(top))
+        now = set(alone.singles(top)) if top in left else set()
         more = sorted((now - before - set(failed)), key=lambda part: (-tree.parts[part].unavailability, part))
         takeover = found.downtime[name].takeover
         moved = _moved(tree, name, down)

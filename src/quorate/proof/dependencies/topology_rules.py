@@ -7,7 +7,7 @@ SUBJECT = "topology"
 
 
 def _rule(code: str, severity: Severity, demand: str, why: str, fix: str) -> tuple[str, Rule]:
-    return code, Rule(code, severity, SUBJECT, demand, why, fix, lambda _: iter(()))
+    return code, Rule(code, severity, SUBJECT, demand, why, fix)
 
 
 RULES: dict[str, Rule] = dict(

@@ -62,6 +62,11 @@ class Corosync:
         return self.root.one("quorum")
 
     @property
+    def nodes(self) -> list[Section]:
+        """The sections of the node list."""
+        return self.root.one("nodelist").all("node")
+
+    @property
     def device(self) -> Section:
         """The section of the quorum device. Empty if there is none."""
         return self.quorum.one("device")
@@ -118,7 +123,7 @@ def read(text: Text, names: Mapping[str, str] | None = None, release: tuple[int,
         release: the version of Corosync, if it is known. Otherwise the file's style decides.
     """
     root, unknown, refused = parse(text.content)
-    nodes = [node for holder in root.all("nodelist") for node in holder.all("node")]
+    nodes = root.one("nodelist").all("node")
     members = [_member(node, text.source) for node in nodes] or list(_old_members(root, text.source))
     named = with_names(members, names or {}, high_bit=root.one("totem").get("clear_node_high_bit") != "yes")
     probable = release or _probable_release(root, members)

@@ -58,13 +58,12 @@ def _rings(conf: Corosync) -> Iterator[Problem]:
 
 def _links(conf: Corosync) -> Iterator[Problem]:
     several = len(conf.links) > 1
-    nodes = [node for each in conf.root.all("nodelist") for node in each.all("node")]
     if conf.transport != "knet":
         for found, what in ((several, "several links"), (encrypts(conf.totem), "encryption")):
             if found:
                 what = f"Corosync 3 has no {what} with `transport: {conf.transport}`"
                 yield conf.at(conf.totem, "transport"), what, "Set `transport: knet`."
-    for node in nodes:
+    for node in conf.nodes:
         address, id_ = node.get("ring0_addr"), node.get("nodeid") or ""
         if several and "name" not in node.keys:
             what = f"the node with `ring0_addr: {address}` has several links, but no `name`"

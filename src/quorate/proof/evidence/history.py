@@ -1,7 +1,6 @@
 """Reads recorded failures from the status section of a CIB."""
 
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
@@ -86,12 +85,13 @@ def _number(element: Element, name: str) -> int:
 def fail_counts(state: Element) -> dict[str, float]:
     """The fail count of each resource on a node: the sum over its actions."""
     found: dict[str, float] = {}
-    for name, text in _attributes(state):
+    for name, text in attributes_of(state).items():
         if match := re.fullmatch(r"fail-count-(.+?)(:\d+)?(#\w+_\d+)?", name):
             found[match[1]] = min(found.get(match[1], 0) + score(text), FOREVER)
     return found
 
 
-def _attributes(state: Element) -> Iterator[tuple[str, str]]:
-    for pair in state.iterfind("transient_attributes/instance_attributes/nvpair"):
-        yield str(pair.get("name")), str(pair.get("value") or "")
+def attributes_of(state: Element) -> dict[str, str]:
+    """The attributes that a node has until it restarts."""
+    pairs = state.iterfind("transient_attributes/instance_attributes/nvpair")
+    return {str(pair.get("name")): str(pair.get("value") or "") for pair in pairs}

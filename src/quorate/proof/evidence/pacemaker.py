@@ -64,6 +64,11 @@ def score(text: str | None, default: float = 0.0) -> float:
     return FOREVER if value >= 1_000_000 else -FOREVER if value <= -1_000_000 else float(value)
 
 
+def score_text(number: float) -> str:
+    """A score as Pacemaker writes it."""
+    return "INFINITY" if number == FOREVER else "-INFINITY" if number == -FOREVER else f"{number:g}"
+
+
 def is_true(text: str | None, default: bool = False) -> bool:
     """Parses a boolean as Pacemaker does. The default for anything else."""
     if text is None:
@@ -368,6 +373,11 @@ class Pacemaker:
         else:
             number = score(value(clone.options, "clone-max"), len(self.nodes))
         return int(max(0, min(number, _MOST_INSTANCES)))
+
+    def followers(self, id_: str) -> list[str]:
+        """The primitives that a colocation places with this resource, or with its group or clone."""
+        colocations = (each for each in self.colocations if self.top(each.other) == self.top(id_) and each.score > 0)
+        return [follower for each in colocations for follower in self.members_of(each.resource)]
 
     def without_replica(self, id_: str) -> str:
         """The key in `containers` for the container of a replica. Other IDs stay as they are."""

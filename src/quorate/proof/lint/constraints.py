@@ -2,7 +2,9 @@
 
 import re
 from dataclasses import replace
+from graphlib import CycleError
 
+from quorate.cluster.graphs import children_first
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.kinds import ADDRESSES, DRBD, WATCHES
 from quorate.proof.evidence.pacemaker import (
@@ -293,21 +295,12 @@ def orders_have_no_loop(pacemaker: Pacemaker, _: Evidence) -> Found:
     edges: dict[tuple[str, str], dict[tuple[str, str], Order]] = {}
     for each in mandatory(pacemaker):
         edges.setdefault((each.first, each.first_action), {})[(each.then, each.then_action)] = each
-    done: set[tuple[str, str]] = set()
-    for start in edges:
-        path = {start: iter(edges[start])} if start not in done else {}
-        while path:
-            at, later = next(reversed(path.items()))
-            following = next((each for each in later if each not in done), None)
-            if following is None:
-                done.add(at)
-                del path[at]
-            elif following in path:
-                ring = [name for name, _ in [*path][[*path].index(following) :]]
-                yield Hit(edges[at][following].spot, f"order constraints form a loop: {', '.join([*ring, ring[0]])}")
-                return
-            else:
-                path[following] = iter(edges.get(following, {}))
+    try:
+        children_first(edges, lambda action: edges.get(action, ()))
+    except CycleError as error:
+        ring = error.args[1]
+        names = ", ".join(name for name, _ in (*ring, ring[0]))
+        yield Hit(edges[ring[-1]][ring[0]].spot, f"order constraints form a loop: {names}")
 
 
 @on_pacemaker("leftover-constraint", WARNING)

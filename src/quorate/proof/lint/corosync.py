@@ -6,7 +6,6 @@ from collections import Counter
 from quorate.proof.evidence import Corosync, Evidence
 from quorate.proof.evidence.corosync import is_address
 from quorate.proof.evidence.corosync_combinations import looks_numeric, refused_together
-from quorate.proof.evidence.corosync_syntax import Section
 from quorate.proof.lint.hosts import files, same_everywhere, spot
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_corosync, on_hosts
 
@@ -57,7 +56,7 @@ def there_are_two_links(conf: Corosync, _: Evidence) -> Found:
     """
     if conf.members and len(conf.links) < 2:
         also = ["`ring1_addr`, on another network with its own switch"]
-        if not conf.is_version_2 and any("name" not in node.keys for node in _nodes(conf)):
+        if not conf.is_version_2 and any("name" not in node.keys for node in conf.nodes):
             also.append("`name`")
         todo = f"Add to every node in corosync.conf: {' and '.join(also)}."
         if conf.is_version_2:
@@ -65,10 +64,6 @@ def there_are_two_links(conf: Corosync, _: Evidence) -> Found:
         elif conf.transport != "knet":
             todo += " Set `transport: knet`."
         yield Hit(conf.members[0].spot, "Corosync has only one link", todo)
-
-
-def _nodes(conf: Corosync) -> list[Section]:
-    return [node for each in conf.root.all("nodelist") for node in each.all("node")]
 
 
 @on_corosync("corosync-combination-refused", ERROR)
@@ -227,10 +222,9 @@ def members_are_listed(conf: Corosync, _: Evidence) -> Found:
     Fix: Add a section `nodelist` with a section `node` for each node. Set its `name`, `nodeid` and `ring0_addr`, each
     on a line of its own.
     """
-    nodes = [node for each in conf.root.all("nodelist") for node in each.all("node")]
-    if not nodes:
+    if not conf.nodes:
         yield Hit(conf.spot, "corosync.conf has no node list")
-    for node in nodes:
+    for node in conf.nodes:
         if not any(key.startswith("ring") for key in node.keys):
             yield Hit(conf.at(node, "ring0_addr"), "a node in the node list has no `ring0_addr`")
         if conf.transport == "knet" and not node.get("nodeid"):
@@ -246,7 +240,7 @@ def members_have_names(conf: Corosync, _: Evidence) -> Found:
 
     Fix: Add `name: NAME` to the node in corosync.conf, with the name that `crm_node --list` prints.
     """
-    for node in (node for each in conf.root.all("nodelist") for node in each.all("node")):
+    for node in conf.nodes:
         if not node.get("name") and is_address(node.get("ring0_addr") or ""):
             yield Hit(conf.at(node, "name"), f"the node with `ring0_addr: {node.get('ring0_addr')}` has no `name`")
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.history import Failure, failures
-from quorate.proof.evidence.pacemaker import FOREVER, score
+from quorate.proof.evidence.pacemaker import FOREVER, score, score_text
 from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker
 
@@ -54,9 +54,8 @@ def _blocked(pacemaker: Pacemaker, failure: Failure) -> str:
 
 def _told(failure: Failure) -> str:
     when = f" at {failure.since:%Y-%m-%d %H:%M} UTC" if failure.since else ""
-    count = "INFINITY" if failure.count == FOREVER else f"{failure.count:g}"
     what = f"{failure.action} of {failure.resource} on {failure.node} failed{when}: {failure.result}"
-    return f"{what}, fail count {count}" if failure.count else what
+    return f"{what}, fail count {score_text(failure.count)}" if failure.count else what
 
 
 def _cleared(failure: Failure) -> str:

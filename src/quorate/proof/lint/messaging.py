@@ -54,9 +54,8 @@ def the_cookie_is_private(evidence: Evidence) -> Found:
     Fix: Run `chmod 0400 /var/lib/rabbitmq/.erlang.cookie`.
     """
     for where, file in files(evidence, COOKIE, _brokers(evidence)):
-        name = where.source
         if not isinstance(file, Missing) and file.mode & 0o077:
-            yield Hit(where, f"{COOKIE} has mode {file.mode:04o} on {name}")
+            yield Hit(where, f"{COOKIE} has mode {file.mode:04o} on {where.source}")
 
 
 @on_hosts("messaging-partitions", ERROR)

@@ -145,7 +145,7 @@ def votes_match_the_nodes(conf: Corosync, _: Evidence) -> Found:
 
     Fix: Delete `expected_votes`. Corosync then counts the votes in the node list.
     """
-    votes = sum(node.number("quorum_votes", 1) for each in conf.root.all("nodelist") for node in each.all("node"))
+    votes = sum(node.number("quorum_votes", 1) for node in conf.nodes)
     expected = conf.quorum.number("expected_votes", votes)
     if votes and expected != votes and not conf.has_device:
         yield Hit(

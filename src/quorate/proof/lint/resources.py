@@ -15,6 +15,7 @@ from quorate.proof.evidence.pacemaker import (
     Primitive,
     is_true,
     score,
+    score_text,
     seconds,
     value,
 )
@@ -255,9 +256,9 @@ def preferences_are_weaker_than_stickiness(pacemaker: Pacemaker, _: Evidence) ->
             here, elsewhere = scores.pop(each.node, -FOREVER), max(scores.values(), default=FOREVER)
             stickiness = sum(score(pacemaker.meta(name, "resource-stickiness")) for name in moving)
             if here - elsewhere > stickiness:
-                what = f"{id_} prefers {each.node} by {_score_text(each.score)}"
+                what = f"{id_} prefers {each.node} by {score_text(each.score)}"
                 whose = "its stickiness" if len(moving) == 1 else "the stickiness of all that moves with it"
-                yield Hit(each.spot, f"{what}, but {whose} is {_score_text(stickiness)}")
+                yield Hit(each.spot, f"{what}, but {whose} is {score_text(stickiness)}")
 
 
 def _is_preference(location: Location) -> bool:
@@ -275,10 +276,6 @@ def _preferences(pacemaker: Pacemaker, ids: Collection[str]) -> dict[str, float]
         if each.node in scores:
             scores[each.node] += each.score
     return scores
-
-
-def _score_text(number: float) -> str:
-    return "INFINITY" if number == FOREVER else "-INFINITY" if number == -FOREVER else f"{number:g}"
 
 
 @on_pacemaker("endless-restarts", WARNING)

@@ -9,13 +9,11 @@ import inspect
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import TypeVar
 
 from quorate.cluster.findings import Severity
 from quorate.proof.evidence import Corosync, Drbd, Evidence, Pacemaker, Spot
 from quorate.proof.evidence.kinds import DRBD
-
-__all__ = ["ERROR", "RULES", "WARNING", "Found", "Hit", "Missing", "Rule", "Severity", "described", "drbd_primitives"]
-__all__ += ["fix_for", "on_corosync", "on_drbd", "on_hosts", "on_pacemaker", "property_spot"]
 
 ERROR, WARNING = Severity.ERROR, Severity.WARNING
 
@@ -40,6 +38,9 @@ class Missing:
 
 
 Found = Iterator[Hit | Missing]
+Part = TypeVar("Part")
+Check = Callable[[Part, Evidence], Found]
+"""A rule over one part of the evidence."""
 
 
 @dataclass(frozen=True)
@@ -49,86 +50,71 @@ class Rule:
     code: str
     severity: Severity
     subject: str
-    """The name of its module."""
+    """Its area. For most rules, the name of their module."""
     demand: str
     why: str
     fix: str
-    check: Callable[[Evidence], Found]
 
 
 RULES: dict[str, Rule] = {}
 """By code."""
+CHECKS: dict[str, Callable[[Evidence], Found]] = {}
+"""By code: the function that applies the rule."""
 
 
-def described(
-    code: str, severity: Severity, function: Callable[..., object], check: Callable[[Evidence], Found]
-) -> Rule:
+def described(code: str, severity: Severity, function: Callable[..., object], subject: str = "") -> Rule:
     """A rule with the text of a function's docstring."""
     paragraphs = [" ".join(each.split()) for each in re.split(r"\n\s*\n", inspect.getdoc(function) or "")]
     demand, *rest = paragraphs
     fix = " ".join(each.removeprefix("Fix: ") for each in rest if each.startswith("Fix: "))
     why = " ".join(each for each in rest if not each.startswith("Fix: "))
     assert demand and why and fix, f"{code} lacks a part of its docstring"
-    return Rule(code, severity, function.__module__.rpartition(".")[2], demand, why, fix, check)
+    return Rule(code, severity, subject or function.__module__.rpartition(".")[2], demand, why, fix)
 
 
 def _add(code: str, severity: Severity, function: Callable[..., Found], check: Callable[[Evidence], Found]) -> None:
     assert code not in RULES, f"two rules are called {code}"
-    RULES[code] = described(code, severity, function, check)
+    RULES[code], CHECKS[code] = described(code, severity, function), check
 
 
-def on_pacemaker(
-    code: str, severity: Severity
-) -> Callable[[Callable[[Pacemaker, Evidence], Found]], Callable[[Pacemaker, Evidence], Found]]:
+def _on(
+    code: str, severity: Severity, part: Callable[[Evidence], Part | Missing | None]
+) -> Callable[[Check[Part]], Check[Part]]:
+    """A rule that needs a part of the evidence. `part` gives None if the rule doesn't apply."""
+
+    def decorate(function: Check[Part]) -> Check[Part]:
+        def check(evidence: Evidence) -> Found:
+            found = part(evidence)
+            if isinstance(found, Missing):
+                yield found
+            elif found is not None:
+                yield from function(found, evidence)
+
+        _add(code, severity, function, check)
+        return function
+
+    return decorate
+
+
+def on_pacemaker(code: str, severity: Severity) -> Callable[[Check[Pacemaker]], Check[Pacemaker]]:
     """A rule that needs Pacemaker's configuration."""
-
-    def decorate(function: Callable[[Pacemaker, Evidence], Found]) -> Callable[[Pacemaker, Evidence], Found]:
-        def check(evidence: Evidence) -> Found:
-            if evidence.pacemaker is None:
-                yield Missing("Pacemaker's configuration (CIB)")
-            else:
-                yield from function(evidence.pacemaker, evidence)
-
-        _add(code, severity, function, check)
-        return function
-
-    return decorate
+    return _on(code, severity, lambda evidence: evidence.pacemaker or Missing("Pacemaker's configuration (CIB)"))
 
 
-def on_corosync(
-    code: str, severity: Severity
-) -> Callable[[Callable[[Corosync, Evidence], Found]], Callable[[Corosync, Evidence], Found]]:
+def on_corosync(code: str, severity: Severity) -> Callable[[Check[Corosync]], Check[Corosync]]:
     """A rule that needs corosync.conf."""
-
-    def decorate(function: Callable[[Corosync, Evidence], Found]) -> Callable[[Corosync, Evidence], Found]:
-        def check(evidence: Evidence) -> Found:
-            if evidence.corosync is None:
-                yield Missing("corosync.conf")
-            else:
-                yield from function(evidence.corosync, evidence)
-
-        _add(code, severity, function, check)
-        return function
-
-    return decorate
+    return _on(code, severity, lambda evidence: evidence.corosync or Missing("corosync.conf"))
 
 
-def on_drbd(
-    code: str, severity: Severity
-) -> Callable[[Callable[[Drbd, Evidence], Found]], Callable[[Drbd, Evidence], Found]]:
+def on_drbd(code: str, severity: Severity) -> Callable[[Check[Drbd]], Check[Drbd]]:
     """A rule that needs DRBD's resources. It doesn't apply to a cluster without DRBD."""
+    return _on(code, severity, _drbd)
 
-    def decorate(function: Callable[[Drbd, Evidence], Found]) -> Callable[[Drbd, Evidence], Found]:
-        def check(evidence: Evidence) -> Found:
-            if evidence.drbd is not None:
-                yield from function(evidence.drbd, evidence)
-            elif evidence.pacemaker is None or drbd_primitives(evidence.pacemaker):
-                yield Missing("DRBD's resource files")
 
-        _add(code, severity, function, check)
-        return function
-
-    return decorate
+def _drbd(evidence: Evidence) -> Drbd | Missing | None:
+    if evidence.drbd is None and (evidence.pacemaker is None or drbd_primitives(evidence.pacemaker)):
+        return Missing("DRBD's resource files")
+    return evidence.drbd
 
 
 def on_hosts(code: str, severity: Severity) -> Callable[[Callable[[Evidence], Found]], Callable[[Evidence], Found]]:
@@ -136,10 +122,7 @@ def on_hosts(code: str, severity: Severity) -> Callable[[Callable[[Evidence], Fo
 
     def decorate(function: Callable[[Evidence], Found]) -> Callable[[Evidence], Found]:
         def check(evidence: Evidence) -> Found:
-            if not evidence.hosts:
-                yield Missing("the hosts themselves")
-            else:
-                yield from function(evidence)
+            yield from function(evidence) if evidence.hosts else [Missing("the hosts themselves")]
 
         _add(code, severity, function, check)
         return function

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from quorate.cluster.findings import Severity
-from quorate.proof.evidence import Evidence, Spot
+from quorate.proof.evidence import Evidence, Pacemaker, Spot
 
 # Each of these modules registers its rules on import.
 from quorate.proof.lint import (  # noqa: F401
@@ -26,7 +26,7 @@ from quorate.proof.lint import (  # noqa: F401
     software,
     timeouts,
 )
-from quorate.proof.lint.rule import RULES, Hit, Rule, fix_for
+from quorate.proof.lint.rule import CHECKS, RULES, Hit, Rule, fix_for
 
 REFERENCE = "docs/findings.md"
 
@@ -45,6 +45,12 @@ class Finding:
     """Why it matters."""
     todo: str
     """The fix."""
+
+    @classmethod
+    def of(cls, rule: Rule, hit: Hit, pacemaker: Pacemaker | None = None) -> "Finding":
+        """The finding for a place that breaks a rule, with the fix in the words of this Pacemaker."""
+        todo = fix_for(hit.todo or rule.fix, pacemaker)
+        return cls(rule.code, rule.severity, rule.subject, hit.where, hit.what, rule.why, todo)
 
     @property
     def link(self) -> str:
@@ -71,11 +77,9 @@ def lint(evidence: Evidence) -> Linted:
     findings: dict[Finding, None] = {}
     missing: dict[str, list[str]] = {}
     for rule in rules():
-        for found in rule.check(evidence):
+        for found in CHECKS[rule.code](evidence):
             if isinstance(found, Hit):
-                todo = fix_for(found.todo or rule.fix, evidence.pacemaker)
-                each = Finding(rule.code, rule.severity, rule.subject, found.where, found.what, rule.why, todo)
-                findings[each] = None
+                findings[Finding.of(rule, found, evidence.pacemaker)] = None
             elif rule.code not in missing.setdefault(found.what, []):
                 missing[found.what].append(rule.code)
     ordered = sorted(findings, key=lambda each: each.severity is not Severity.ERROR)

@@ -9,6 +9,7 @@ changes      the effect of planned changes, and of a node's return
 returning    which services the return of each node interrupts
 simulation   runs crm_simulate on a CIB until the cluster is stable
 transition   applies a transition of the scheduler to a CIB
+editing      small changes of a CIB's XML
 questions    asks about a failure with as few resources as possible
 bystanders   replaces resources that stay where they are by placeholders
 parts        divides a cluster into parts that the scheduler handles independently
@@ -23,14 +24,8 @@ why          explains where a resource runs, or why it is stopped
 steps        a transition as the steps of a recovery, with their order
 """
 
-from quorate.proof.scheduler.failures import (
-    Effect,
-    Failure,
-    MissingProgram,
-    Prediction,
-    Running,
-    Scheduler,
-    Unpredictable,
-)
+from quorate.proof.scheduler.failures import Scheduler
+from quorate.proof.scheduler.prediction import Effect, Failure, Prediction
+from quorate.proof.scheduler.simulation import MissingProgram, Running, Unpredictable
 
 __all__ = ["Effect", "Failure", "MissingProgram", "Prediction", "Running", "Scheduler", "Unpredictable"]

@@ -12,10 +12,9 @@ from xml.sax.saxutils import quoteattr
 
 from lxml import etree
 
+from quorate.proof.evidence.pacemaker import Element
 from quorate.proof.scheduler.parts import Parts, histories, names_in, only
 from quorate.proof.scheduler.simulation import Running
-
-Element = etree._Element
 
 _KIND = 'class="ocf" provider="pacemaker" type="Dummy"'
 _KEY = "1:0:0:00000000-0000-0000-0000-000000000000"

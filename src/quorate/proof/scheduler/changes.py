@@ -12,12 +12,15 @@ from lxml import etree
 
 from quorate.errors import InputError
 from quorate.proof.evidence import Evidence, Pacemaker
-from quorate.proof.scheduler.failures import Prediction, Running, Scheduler
-from quorate.proof.scheduler.healthy import DEAD_REMOTE, attributes_of
+from quorate.proof.evidence.history import attributes_of
+from quorate.proof.evidence.pacemaker import Element
+from quorate.proof.scheduler.editing import remove, section
+from quorate.proof.scheduler.failures import Scheduler
+from quorate.proof.scheduler.healthy import DEAD_REMOTE
 from quorate.proof.scheduler.joining import joined
+from quorate.proof.scheduler.prediction import Prediction
+from quorate.proof.scheduler.simulation import Running
 from quorate.proof.services import Service
-
-Element = etree._Element
 
 
 class Verb(enum.StrEnum):
@@ -97,17 +100,15 @@ def predict_change(evidence: Evidence, services: tuple[Service, ...], change: Ch
 
 def with_returned(cib: Element, names: Iterable[str], healthy: Element) -> None:
     """Lets failed nodes join again. `healthy` is the CIB before their failure."""
-    status = cib.find("status")
-    assert status is not None, "the scheduler writes it"
+    status = section(cib, "status")
     for name in names:
         if bans := cib.findall(f"configuration/constraints/rsc_location[@id='{DEAD_REMOTE}{name}']"):
-            next(bans[0].iterancestors()).remove(bans[0])
+            remove(bans[:1])
             continue
         before = healthy.find(f"status/node_state[@uname='{name}']")
         if before is None or before.get("remote_node"):
             continue  # a remote node that wasn't fenced
-        for state in status.findall(f"node_state[@uname='{name}']"):
-            status.remove(state)
+        remove(status.iterfind(f"node_state[@uname='{name}']"))
         status.append(joined(name, str(before.get("id")), attributes_of(before), status))
 
 
@@ -162,9 +163,7 @@ def _planned(scheduler: Scheduler, change: Change) -> Reaction:
 
 def _maintain(cib: Element, names: tuple[str, ...]) -> None:
     if not names:
-        config = cib.find("configuration/crm_config")
-        assert config is not None, "the reader adds it"
-        _set(config, "cluster_property_set", "maintenance-mode", "true")
+        _set(section(cib, "configuration/crm_config"), "cluster_property_set", "maintenance-mode", "true")
     for name in names:
         resource = _resource(cib, name)
         if resource is None:
@@ -181,12 +180,9 @@ def _prefer(cib: Element, pacemaker: Pacemaker, before: Running, id_: str, node:
     if clone and clone.kind != "group" and not is_promotable and len(before.on.get(first, ())) > 1:
         where = ", ".join(before.on[first])
         raise InputError(f"{id_} can't be moved: it runs on {where}", todo="Name a resource that runs on one node.")
-    constraints = cib.find("configuration/constraints")
-    if constraints is None:
-        constraints = etree.SubElement(cib.find("configuration"), "constraints")  # type: ignore[arg-type]
-    for old in constraints.findall("rsc_location"):
-        if old.get("id") in (f"cli-prefer-{top}", f"cli-ban-{top}-on-{node}"):
-            constraints.remove(old)
+    constraints = section(cib, "configuration/constraints")
+    replaced = (f"cli-prefer-{top}", f"cli-ban-{top}-on-{node}")
+    remove(each for each in constraints.iterfind("rsc_location") if each.get("id") in replaced)
     words = {"id": f"cli-prefer-{top}", "rsc": top, "node": node, "score": "INFINITY"}
     etree.SubElement(constraints, "rsc_location", words | ({"role": "Master"} if is_promotable else {}))
 
@@ -216,8 +212,7 @@ def _unmanaged(scheduler: Scheduler, names: tuple[str, ...], before: Running) ->
 
 
 def _node(cib: Element, name: str) -> Element:
-    nodes = cib.find("configuration/nodes")
-    assert nodes is not None, "the reader adds it"
+    nodes = section(cib, "configuration/nodes")
     found = next((each for each in nodes if each.get("uname") == name), None)
     if found is None:  # a remote or guest node without attributes
         found = etree.SubElement(nodes, "node", {"id": name, "uname": name, "type": "remote"})
@@ -230,10 +225,7 @@ def _resource(cib: Element, name: str) -> Element | None:
 
 def _set(holder: Element, kind: str, name: str, text: str) -> None:
     """Sets an attribute in the first block of this kind, and removes it from the others."""
-    for pair in holder.findall(f"{kind}/nvpair"):
-        block = pair.getparent()
-        if block is not None and pair.get("name") == name:
-            block.remove(pair)
+    remove(pair for pair in holder.iterfind(f"{kind}/nvpair") if pair.get("name") == name)
     block = next((each for each in holder.findall(kind) if each.find("rule") is None and not each.get("id-ref")), None)
     if block is None:
         id_ = f"quorate-{holder.get('id', holder.tag)}-{kind}"

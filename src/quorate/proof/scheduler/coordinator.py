@@ -6,13 +6,10 @@ is the first one.
 
 from collections.abc import Collection
 
-from lxml import etree
-
 from quorate.proof.evidence import Pacemaker
+from quorate.proof.evidence.pacemaker import Element
 
 ATTRIBUTE = "#is_dc"
-
-Element = etree._Element
 
 
 def is_evaluated(pacemaker: Pacemaker) -> bool:

@@ -66,14 +66,8 @@ class Effects:
     def _is_behind_address(self, id_: str, running: Running) -> bool:
         """Whether a part of the same service must run together with one instance of this clone."""
         service = next((each for each in self._services if id_ in each.primitives), None)
-        top = self._pacemaker.top(id_)
-        return service is not None and any(
-            running.on.get(follower)
-            for each in self._pacemaker.colocations
-            if self._pacemaker.top(each.other) == top and each.score > 0
-            for follower in self._pacemaker.members_of(each.resource)
-            if follower in service.primitives
-        )
+        followers = self._pacemaker.followers(id_)
+        return service is not None and any(running.on.get(each) for each in followers if each in service.primitives)
 
 
 def _undisturbed(was: tuple[str, ...], now: tuple[str, ...], actions: list[Action], end: str, begin: str) -> int:

@@ -12,13 +12,14 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from functools import cached_property
+from itertools import combinations
 from pathlib import Path
 
 from lxml import etree
 
 from quorate.progress import Say
 from quorate.proof.evidence import Evidence, Pacemaker
-from quorate.proof.evidence.pacemaker import Operation, is_converted
+from quorate.proof.evidence.pacemaker import Element, Operation, is_converted
 from quorate.proof.lint import external
 from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.fencer import Fencer
@@ -38,12 +39,7 @@ from quorate.proof.scheduler.prediction import Effect, Failure, Prediction
 from quorate.proof.scheduler.program import find
 from quorate.proof.scheduler.questions import Questions
 from quorate.proof.scheduler.recorded import Start, with_fenced_returned, with_recorded_status
-from quorate.proof.scheduler.simulation import (
-    MissingProgram,
-    Running,
-    Simulation,
-    Unpredictable,
-)
+from quorate.proof.scheduler.simulation import Running, Simulation, Unpredictable
 from quorate.proof.scheduler.transition import Action
 from quorate.proof.scheduler.votes import is_quorate
 from quorate.proof.services import Service
@@ -53,9 +49,6 @@ WORKERS = 2
 """Parallel simulations if the number of processors is unknown."""
 _MOST_NAMES = 8
 """The maximum number of failures that the progress display names."""
-Element = etree._Element
-
-__all__ = ["Action", "Effect", "Failure", "MissingProgram", "Prediction", "Running", "Scheduler", "Unpredictable"]
 
 
 @dataclass(frozen=True)
@@ -136,7 +129,7 @@ class Scheduler:
     def double_failures(self) -> list[Failure]:
         """Each pair of members, and each member together with the quorum device or one of SBD's disks."""
         nodes = self.evidence.nodes
-        pairs = [(one, other) for index, one in enumerate(nodes) for other in nodes[index + 1 :]]
+        pairs = combinations(nodes, 2)
         both = [Failure(f"{one} and {other}", nodes=frozenset({one, other})) for one, other in pairs]
         return both + [
             Failure(f"{node} and {name}", nodes=frozenset({node}), outside=frozenset({name}))
@@ -269,23 +262,12 @@ class Scheduler:
         monitor = _monitor_of(self.pacemaker, id_, promoted=bool(running.promoted.get(id_)))
         if monitor is None or not nodes:
             return []
-        beside = [node for node in self._nodes_of_colocated(id_, running) if node in nodes]
+        beside = [node for each in self.pacemaker.followers(id_) for node in running.on.get(each, ()) if node in nodes]
         node = (*beside, *nodes)[0]
         if id_ in self.pacemaker.containers:
             replicas = (f"{id_}-{number}" for number in range(self.pacemaker.instances(id_)))
             id_ = next(each for each in replicas if node in running.on.get(each, ()))
         return [f"{id_}_monitor_{round(monitor.interval * 1000)}@{node}=7"]
-
-    def _nodes_of_colocated(self, id_: str, running: Running) -> list[str]:
-        """The nodes with resources that must run together with this one."""
-        top = self.pacemaker.top(id_)
-        return [
-            node
-            for each in self.pacemaker.colocations
-            if self.pacemaker.top(each.other) == top and each.score > 0
-            for follower in self.pacemaker.members_of(each.resource)
-            for node in running.on.get(follower, ())
-        ]
 
     def _settled(
         self, failure: Failure, stuck: Collection[str], failing: Mapping[str, Sequence[str]], quorate: bool

@@ -2,16 +2,18 @@
 
 import copy
 import re
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 
 from lxml import etree
 
 from quorate.proof.evidence import Evidence, Pacemaker
+from quorate.proof.evidence.history import attributes_of
 from quorate.proof.evidence.kinds import PINGS
-from quorate.proof.evidence.pacemaker import Operation, Primitive, is_true, value
+from quorate.proof.evidence.pacemaker import Element, is_true, value
 from quorate.proof.lint.fence_devices import watchdog_fencing_active
 from quorate.proof.lint.resources import PROMOTED, monitors
 from quorate.proof.scheduler.coordinator import elect
+from quorate.proof.scheduler.editing import MEMBER, node_state, remove, section
 from quorate.proof.scheduler.transition import enter
 from quorate.services.blocks.links import DEAD, PREFIX
 
@@ -27,14 +29,11 @@ DEAD_REMOTE = "quorate-dead-"
 """The start of the ID of the constraint that keeps a remote node away."""
 _NEWER = re.compile(r"pacemaker-(3\.\d{2,}|[4-9]\.\d+)")
 
-Element = etree._Element
-
 
 def configured(evidence: Evidence, pacemaker: Pacemaker) -> tuple[Element, dict[str, str]]:
     """The CIB without its status, in a form that every scheduler accepts, and the IDs of all nodes by name."""
     cib = copy.deepcopy(pacemaker.document)
-    for status in cib.findall("status"):
-        cib.remove(status)
+    remove(cib.iterfind("status"))
     if _NEWER.fullmatch(pacemaker.schema):
         cib.set("validate-with", SCHEMA)
     for name in ("dc-uuid", "cib-last-written"):
@@ -49,12 +48,7 @@ def configured(evidence: Evidence, pacemaker: Pacemaker) -> tuple[Element, dict[
         _set_property(cib, "have-watchdog", "true")  # as the cluster does when it starts
     for name in ("admin_epoch", "epoch", "num_updates"):
         cib.set(name, cib.get(name) or "0")
-    nodes = cib.find("configuration/nodes")
-    if nodes is None:
-        nodes = etree.Element("nodes")
-        configuration = cib.find("configuration")
-        assert configuration is not None, "the reader adds it"
-        configuration.insert(1, nodes)
+    nodes = section(cib, "configuration/nodes")
     ids = {str(node.get("uname")): str(node.get("id")) for node in nodes.iterfind("node")}
     for number, name in enumerate((name for name in evidence.nodes if name not in ids), start=1001):
         ids[name] = str(number)
@@ -74,45 +68,21 @@ def with_healthy_status(evidence: Evidence, pacemaker: Pacemaker) -> Element:
     for name, node_id in ids.items():
         if name in pacemaker.nodes and pacemaker.nodes[name].kind != "member":
             continue
-        state = {
-            "id": node_id,
-            "uname": name,
-            "in_ccm": "true",
-            "crmd": "online",
-            "join": "member",
-            "expected": "member",
-        }
-        _add_state(status, state, observed.get(name, {}) | attributes)
+        status.append(node_state({"id": node_id, "uname": name} | MEMBER, observed.get(name, {}) | attributes))
     elect(cib)
     for name in dict.fromkeys((*pacemaker.remotes, *pacemaker.guests())):
-        _add_state(status, {"id": name, "uname": name, "remote_node": "true", "in_ccm": "true"}, attributes)
+        status.append(node_state({"id": name, "uname": name, "remote_node": "true", "in_ccm": "true"}, attributes))
     return cib
 
 
 def _set_property(cib: Element, name: str, text: str) -> None:
-    for written in cib.findall(f"configuration/crm_config//nvpair[@name='{name}']"):
-        holder = written.getparent()
-        assert holder is not None
-        holder.remove(written)
+    remove(cib.iterfind(f"configuration/crm_config//nvpair[@name='{name}']"))
     properties = cib.find("configuration/crm_config/cluster_property_set")
     if properties is None:
-        section = cib.find("configuration/crm_config")
-        if section is None:
-            return
-        properties = etree.SubElement(section, "cluster_property_set", {"id": "cib-bootstrap-options"})
+        config = section(cib, "configuration/crm_config")
+        properties = etree.SubElement(config, "cluster_property_set", {"id": "cib-bootstrap-options"})
     pair = {"id": f"quorate-assumed-{name}", "name": name, "value": text}
     etree.SubElement(properties, "nvpair", pair)
-
-
-def _add_state(status: Element, state: Mapping[str, str], attributes: Mapping[str, str]) -> None:
-    """Adds a running node without resources, with the attributes that agents would set."""
-    node_state = etree.SubElement(status, "node_state", dict(state))
-    transient = etree.SubElement(node_state, "transient_attributes", {"id": state["id"]})
-    pairs = etree.SubElement(transient, "instance_attributes", {"id": f"status-{state['id']}"})
-    for attribute, text in attributes.items():
-        pair = {"id": f"status-{state['id']}-{len(pairs)}", "name": attribute, "value": text}
-        etree.SubElement(pairs, "nvpair", pair)
-    etree.SubElement(etree.SubElement(node_state, "lrm", {"id": state["id"]}), "lrm_resources")
 
 
 def _drop_unresolved(cib: Element, pacemaker: Pacemaker) -> None:
@@ -120,9 +90,8 @@ def _drop_unresolved(cib: Element, pacemaker: Pacemaker) -> None:
     for constraint in cib.findall("configuration/constraints/*"):
         names = [constraint.get(each) for each in ("rsc", "with-rsc", "first", "then")]
         names += [ref.get("id") for ref in constraint.iterfind("resource_set/resource_ref")]
-        holder = constraint.getparent()
-        if holder is not None and any(name and not pacemaker.has(name) for name in names):
-            holder.remove(constraint)
+        if any(name and not pacemaker.has(name) for name in names):
+            remove([constraint])
 
 
 def with_everything_started(cib: Element, pacemaker: Pacemaker, answer: Element) -> Element:
@@ -144,27 +113,17 @@ def with_everything_started(cib: Element, pacemaker: Pacemaker, answer: Element)
         unique = clone is not None and is_true(value(clone.options, "globally-unique"))
         resources = node.find("lrm/lrm_resources")
         if resources is not None and action.get("blocked") != "true":
-            name = instance if unique else id_
-            promoted = wanted == "promote"
-            where = str(node.get("uname"))
-            _record(resources, name, pacemaker.primitives[id_], where, number, promoted, pacemaker.timeout)
+            name, where = instance if unique else id_, str(node.get("uname"))
+            _record(pacemaker, resources, name, where, number, promoted=wanted == "promote")
     return cib
 
 
-def _record(
-    resources: Element,
-    name: str,
-    primitive: Primitive,
-    node: str,
-    number: int,
-    promoted: bool,
-    timeout: Callable[[Operation], float],
-) -> None:
+def _record(pacemaker: Pacemaker, resources: Element, name: str, node: str, number: int, *, promoted: bool) -> None:
     """Writes the history of a healthy resource on a node: a start or promotion, and successful monitors."""
+    primitive = pacemaker.primitives[name.partition(":")[0]]
     words = primitive.agent.split(":")
     kind = {"id": name, "class": words[0], "type": words[-1]} | ({"provider": words[1]} if len(words) == 3 else {})
-    for before in [each for each in resources if each.get("id") == name]:
-        resources.remove(before)  # a promotion replaces the start
+    remove(each for each in resources if each.get("id") == name)  # a promotion replaces the start
     history = etree.SubElement(resources, "lrm_resource", kind)
     given = {key: pair.value for key, pair in primitive.parameters.items()}
     first = "promote" if promoted else "start"
@@ -179,7 +138,7 @@ def _record(
                 call=2 * number + 1,
                 transition=number,
                 code=8 if promoted else 0,
-                parameters=given | {"CRM_meta_timeout": str(round(timeout(operation) * 1000))},
+                parameters=given | {"CRM_meta_timeout": str(round(pacemaker.timeout(operation) * 1000))},
                 interval=round(operation.interval * 1000),
             )
 
@@ -196,16 +155,13 @@ def without_thresholds(cib: Element, pacemaker: Pacemaker, failing: Collection[s
         return None  # a failure in a bundle counts for its container
     own = {id_: pacemaker.meta(id_, THRESHOLD) for id_ in failing}
     cib = copy.deepcopy(cib)
-    configuration = cib.find("configuration")
-    if configuration is None:
-        return None
+    configuration = section(cib, "configuration")
     for block in configuration.iter("meta_attributes"):
         written = block.findall(f"nvpair[@name='{THRESHOLD}']")
         shared = block.get("id-ref") or any(pair.get("id-ref") for pair in block.iterfind("nvpair"))
         if shared or (written and block.find("rule") is not None):
             return None
-        for pair in written:
-            block.remove(pair)
+        remove(written)
     defaults = configuration.find("rsc_defaults")
     if defaults is None:
         defaults = etree.SubElement(configuration, "rsc_defaults")
@@ -234,8 +190,7 @@ def with_dead_links(cib: Element, links: Collection[tuple[str, str]]) -> Element
     cib = copy.deepcopy(cib)
     for node, network in links:
         for pairs in cib.iterfind(f"status/node_state[@uname='{node}']/transient_attributes/instance_attributes"):
-            for recorded in pairs.findall(f"nvpair[@name='{PREFIX}{network}']"):
-                pairs.remove(recorded)
+            remove(pairs.iterfind(f"nvpair[@name='{PREFIX}{network}']"))
             words = {"id": f"{pairs.get('id')}-{PREFIX}{network}", "name": PREFIX + network, "value": DEAD}
             etree.SubElement(pairs, "nvpair", words)
     return cib
@@ -265,12 +220,6 @@ def _observed(pacemaker: Pacemaker) -> dict[str, dict[str, str]]:
         }
         for state in pacemaker.document.iterfind("status/node_state")
     }
-
-
-def attributes_of(state: Element) -> dict[str, str]:
-    """The attributes that a node has until it restarts."""
-    pairs = state.iterfind("transient_attributes/instance_attributes/nvpair")
-    return {str(pair.get("name")): str(pair.get("value") or "") for pair in pairs}
 
 
 def healthy_attributes(pacemaker: Pacemaker) -> dict[str, str]:

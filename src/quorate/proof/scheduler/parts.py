@@ -19,12 +19,11 @@ from functools import cached_property
 from lxml import etree
 
 from quorate.proof.evidence import Pacemaker
-from quorate.proof.evidence.pacemaker import FOREVER, is_true, score, value
+from quorate.proof.evidence.pacemaker import FOREVER, Element, is_true, score, value
 from quorate.proof.scheduler.healthy import THRESHOLD
 from quorate.proof.scheduler.simulation import Running
 from quorate.proof.scheduler.transition import Action, primitive_of
 
-Element = etree._Element
 Shape = tuple[frozenset[str], tuple[tuple[str, str], ...]]
 """A part and the nodes of its primitives, as `Parts.shape` describes them."""
 

@@ -5,9 +5,8 @@ from concurrent.futures import Executor
 from functools import cached_property
 from itertools import zip_longest
 
-from lxml import etree
-
 from quorate.proof.evidence import Pacemaker
+from quorate.proof.evidence.pacemaker import Element
 from quorate.proof.scheduler.bystanders import Bystanders
 from quorate.proof.scheduler.healthy import with_dead_links, without_thresholds
 from quorate.proof.scheduler.parts import Parts, Role, Shape, only
@@ -17,7 +16,6 @@ from quorate.proof.scheduler.transition import Action
 MOST_TOGETHER = 16
 """The maximum number of resources that fail in one run. crm_simulate copies the CIB for each of them."""
 
-Element = etree._Element
 Answer = tuple[tuple[Action, ...], Running]
 
 

@@ -7,23 +7,21 @@ services, whatever the design. So predictions start when the absent nodes have r
 import contextlib
 import copy
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
-from lxml import etree
-
 from quorate.proof.evidence import Evidence, Pacemaker
-from quorate.proof.evidence.pacemaker import is_true, score, value
+from quorate.proof.evidence.history import attributes_of
+from quorate.proof.evidence.pacemaker import Element, is_true, score, value
 from quorate.proof.scheduler.coordinator import elect
-from quorate.proof.scheduler.healthy import attributes_of, configured, healthy_attributes
-from quorate.proof.scheduler.joining import MEMBER, OF_FAILURES, joined
+from quorate.proof.scheduler.editing import MEMBER, section
+from quorate.proof.scheduler.healthy import configured, healthy_attributes
+from quorate.proof.scheduler.joining import OF_FAILURES, joined
 from quorate.proof.scheduler.transition import last_call, primitive_of
 
 MOST_EASTERN = timedelta(hours=14)
 """The time zone that is furthest ahead."""
-
-Element = etree._Element
 
 
 @dataclass(frozen=True)
@@ -87,8 +85,7 @@ def with_fenced_returned(cib: Element, before: Element) -> tuple[str, ...]:
 
     `before` is the CIB before that, where all nodes were online.
     """
-    status = cib.find("status")
-    assert status is not None, "the scheduler writes it"
+    status = section(cib, "status")
     online = {str(each.get("uname")): each for each in before.iterfind("status/node_state[@crmd='online']")}
     fenced = {name: each for each in status if (name := str(each.get("uname"))) in online and not is_online(each)}
     for name, state in fenced.items():
@@ -129,7 +126,7 @@ def _is_member(pacemaker: Pacemaker, name: str) -> bool:
 
 def _name_by_operation(state: Element) -> None:
     """Gives the failure counts of Pacemaker 1 their present names, which include the operation."""
-    for pair in _pairs(state):
+    for pair in state.iterfind("transient_attributes/instance_attributes/nvpair"):
         name = str(pair.get("name"))
         if name.startswith(OF_FAILURES) and "#" not in name:
             pair.set("name", f"{name}#monitor_0")
@@ -174,7 +171,3 @@ def _merge_instances(state: Element, pacemaker: Pacemaker) -> None:
                 for key, text in each.attrib.items():
                     if str(text).startswith(old):
                         each.set(key, f"{name}{str(text).removeprefix(old)}")
-
-
-def _pairs(state: Element) -> Iterator[Element]:
-    return state.iterfind("transient_attributes/instance_attributes/nvpair")

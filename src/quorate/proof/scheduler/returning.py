@@ -11,21 +11,20 @@ from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 
-from lxml import etree
-
-from quorate.proof.evidence.pacemaker import FOREVER, Colocation, is_true
+from quorate.proof.evidence.history import attributes_of
+from quorate.proof.evidence.pacemaker import FOREVER, Colocation, Element, is_true
 from quorate.proof.scheduler.changes import with_returned
-from quorate.proof.scheduler.failures import WORKERS, Prediction, Running, Scheduler, Unpredictable
-from quorate.proof.scheduler.healthy import attributes_of
+from quorate.proof.scheduler.failures import WORKERS, Scheduler
 from quorate.proof.scheduler.joining import is_lost
 from quorate.proof.scheduler.parts import Parts, only
+from quorate.proof.scheduler.prediction import Prediction
+from quorate.proof.scheduler.simulation import Running, Unpredictable
 from quorate.proof.scheduler.transition import primitive_of
 
 _INTERRUPTING = frozenset({"stop", "move", "restart", "recover", "demote", "re-promote"})
 """The scheduler's words for changes that stop or demote a running resource. A live migration isn't one."""
 _ROLES = {"promoted": 2, "master": 2, "unpromoted": 1, "slave": 1}
 
-Element = etree._Element
 Histories = Mapping[str, Mapping[str, list[Element]]]
 """The histories of resources, by node and primitive."""
 

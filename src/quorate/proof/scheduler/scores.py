@@ -1,20 +1,18 @@
 """The scheduler's scores: how much Pacemaker wants a resource on each node, with the state that this is based on."""
 
 import copy
-import re
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from lxml import etree
 
 from quorate.proof.evidence import Evidence, Pacemaker
-from quorate.proof.evidence.pacemaker import FOREVER, score
+from quorate.proof.evidence.pacemaker import FOREVER, Element, score
+from quorate.proof.scheduler.editing import remove
 from quorate.proof.scheduler.healthy import SCHEMA, with_everything_started, with_healthy_status
 from quorate.proof.scheduler.recorded import time_of
 from quorate.proof.scheduler.simulation import Running, Simulation, Unpredictable, placement
 from quorate.proof.scheduler.transition import primitive_of
-
-Element = etree._Element
 
 
 @dataclass(frozen=True)
@@ -73,20 +71,13 @@ class Scores:
 
     def _with_constraints(self, cib: Element, kept: Collection[str]) -> dict[tuple[str, str], float]:
         cib = copy.deepcopy(cib)
-        for constraint in cib.findall("configuration/constraints/*"):
-            holder = constraint.getparent()
-            if holder is not None and constraint.get("id") not in kept:
-                holder.remove(constraint)
-        return dict(
-            _scores(
-                self._pacemaker, self._simulation.decide(self._simulation.write(cib), "--show-scores"), "node_weight"
-            )
-        )
+        remove(each for each in cib.iterfind("configuration/constraints/*") if each.get("id") not in kept)
+        answer = self._simulation.decide(self._simulation.write(cib), "--show-scores")
+        return _scores(self._pacemaker, answer, "node_weight")
 
     def _recorded(self) -> Element:
         cib = copy.deepcopy(self._pacemaker.document)
-        version = re.fullmatch(r"pacemaker-(\d+)\.(\d+)", self._pacemaker.schema)
-        if version and (int(version[1]), int(version[2])) > (3, 9):
+        if self._pacemaker.schema_version > (3, 9):
             cib.set("validate-with", SCHEMA)
         for name, default in (("admin_epoch", "0"), ("epoch", "0"), ("num_updates", "0"), ("have-quorum", "1")):
             cib.set(name, cib.get(name) or default)
@@ -112,8 +103,8 @@ class Scores:
                 str(node.get("name")): {str(name): str(text) for name, text in node.items()}
                 for node in answer.iterfind("cluster_status/nodes/node")
             },
-            dict(_scores(self._pacemaker, answer, "node_weight")),
-            dict(_scores(self._pacemaker, answer, "promotion_score")),
+            _scores(self._pacemaker, answer, "node_weight"),
+            _scores(self._pacemaker, answer, "promotion_score"),
             tuple(answer.iterfind("actions/rsc_action")),
         )
 
@@ -125,7 +116,7 @@ def _with_words(state: Element) -> None:
             state.set(name, yes if int(text) else no)
 
 
-def _scores(pacemaker: Pacemaker, answer: Element, kind: str) -> Iterator[tuple[tuple[str, str], float]]:
+def _scores(pacemaker: Pacemaker, answer: Element, kind: str) -> dict[tuple[str, str], float]:
     """The last score of each resource and node: the scheduler prints one at each step of its decision.
 
     After an instance of a clone has its node, that node is closed to the others. So the best instance counts.
@@ -138,4 +129,4 @@ def _scores(pacemaker: Pacemaker, answer: Element, kind: str) -> Iterator[tuple[
     for (instance, node), value in last.items():
         key = pacemaker.without_replica(primitive_of(instance)), node
         best[key] = max(value, best.get(key, -FOREVER))
-    yield from best.items()
+    return best

@@ -23,7 +23,9 @@ from pathlib import Path
 from lxml import etree
 
 from quorate.errors import QuorateError
+from quorate.proof.evidence.pacemaker import Element
 from quorate.proof.scheduler.coordinator import elect
+from quorate.proof.scheduler.editing import MEMBER, section
 from quorate.proof.scheduler.transition import CLEAR, WITHOUT_TRACE, Action, Unusual, carry_out, planned, primitive_of
 
 PROGRAM = "crm_simulate"
@@ -44,8 +46,6 @@ _MEMORY = ":".join(
 
 With other C libraries they have no effect.
 """
-
-Element = etree._Element
 
 
 class Unpredictable(QuorateError):
@@ -154,9 +154,7 @@ class Simulation:
         after = self._path()
         self._ask(before, [*failures, "--save-input", str(after)])
         # Only the status: to the configuration, the scheduler has added its own connections to guest nodes.
-        old, new = cib.find("status"), etree.parse(after).getroot().find("status")
-        assert old is not None and new is not None, "each node has a state"
-        cib.replace(old, new)
+        cib.replace(section(cib, "status"), section(etree.parse(after).getroot(), "status"))
         return self.write(cib)
 
     def settle_quickly(
@@ -262,7 +260,7 @@ def _without_members(cib: Element, lost: Collection[str]) -> set[str]:
     """Lets nodes fail in a CIB, as `crm_simulate --node-fail` does. Returns those that have no state in it."""
     states = {str(state.get("uname")): state for state in cib.iterfind("status/node_state")}
     for name in {*lost} & states.keys():
-        states[name].attrib.update({"in_ccm": "false", "crmd": "online", "join": "member", "expected": "member"})
+        states[name].attrib.update([*MEMBER.items(), ("in_ccm", "false")])
     elect(cib, lost)  # Pacemaker fences the DC last
     return {*lost} - states.keys()
 

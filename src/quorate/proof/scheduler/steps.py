@@ -6,13 +6,10 @@ pseudo-events are left out; a step that waits for one of them waits for its pred
 
 from dataclasses import dataclass
 
-from lxml import etree
-
+from quorate.proof.evidence.pacemaker import Element
 from quorate.proof.scheduler.transition import FENCE, Action, in_order, primitive_of
 
 STEPS = frozenset({"stop", "demote", "start", "promote"})
-
-Element = etree._Element
 
 
 @dataclass(frozen=True)

@@ -16,7 +16,8 @@ from xml.sax.saxutils import escape
 
 from lxml import etree
 
-Element = etree._Element
+from quorate.proof.evidence.pacemaker import Element
+from quorate.proof.scheduler.editing import remove
 
 MIGRATION = frozenset({"migrate_to", "migrate_from"})
 """The two halves of a live migration, on the old and the new node."""
@@ -162,8 +163,7 @@ def _fence(states: Mapping[str, Element], node: str) -> None:
     state.attrib.update({"in_ccm": "false", "crmd": "offline", "join": "down", "expected": "down"})
     if state.get("remote_node") == "true":
         _let_reconnect(states, node)
-    for known in (*state.findall("lrm"), *state.findall("transient_attributes")):
-        state.remove(known)
+    remove((*state.findall("lrm"), *state.findall("transient_attributes")))
 
 
 def _let_reconnect(states: Mapping[str, Element], remote: str) -> None:
@@ -174,8 +174,7 @@ def _let_reconnect(states: Mapping[str, Element], remote: str) -> None:
     """
     states[remote].set("node_fenced", "1")
     for state in states.values():
-        for failure in state.findall(f"lrm/lrm_resources/lrm_resource/lrm_rsc_op[@id='{remote}_last_failure_0']"):
-            failure.getparent().remove(failure)  # type: ignore[union-attr]
+        remove(state.iterfind(f"lrm/lrm_resources/lrm_resource/lrm_rsc_op[@id='{remote}_last_failure_0']"))
 
 
 def _unfence(action: Element, state: Element) -> None:
@@ -193,8 +192,7 @@ def _unfence(action: Element, state: Element) -> None:
         holder = etree.SubElement(state, "transient_attributes", {"id": id_})
         pairs = etree.SubElement(holder, "instance_attributes", {"id": f"status-{id_}"})
     for name, text in texts.items():
-        for known in pairs.findall(f"nvpair[@name='{name}']"):
-            pairs.remove(known)
+        remove(pairs.iterfind(f"nvpair[@name='{name}']"))
         etree.SubElement(pairs, "nvpair", {"id": f"{pairs.get('id')}-{name[1:]}", "name": name, "value": text})
 
 
@@ -290,8 +288,7 @@ def enter(
     if entry is None:
         return etree.SubElement(history, "lrm_rsc_op", entries)
     entry.attrib.clear()
-    for key, text in entries.items():
-        entry.set(key, text)
+    entry.attrib.update([*entries.items()])
     return entry
 
 

@@ -61,8 +61,7 @@ def _runs_on(conf: Corosync, lost: Collection[str]) -> bool:
 
 
 def _votes(conf: Corosync) -> dict[str, int]:
-    nodes = [node for each in conf.root.all("nodelist") for node in each.all("node")]
-    counts = [node.number("quorum_votes", 1) for node in nodes] or [1] * len(conf.members)
+    counts = [node.number("quorum_votes", 1) for node in conf.nodes] or [1] * len(conf.members)
     return {member.name: count for member, count in zip(conf.members, counts, strict=False)}
 
 

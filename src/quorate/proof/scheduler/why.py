@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from quorate.errors import InputError
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.history import fail_counts, failures
-from quorate.proof.evidence.pacemaker import FOREVER, is_true, score
+from quorate.proof.evidence.pacemaker import FOREVER, is_true, score, score_text
 from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.quorum import ignores_quorum
 from quorate.proof.lint.resources import PROMOTED
@@ -271,8 +271,3 @@ class _Explanation:
                 text += f", and migration-threshold={score_text(threshold)} allows no further try"
             todo = f"crm_resource --cleanup --resource {self.id} --node {node}"
             yield node, Reason("failures", text, todo)
-
-
-def score_text(value: float) -> str:
-    """A score as Pacemaker writes it."""
-    return f"{'-' if value < 0 else ''}INFINITY" if abs(value) == FOREVER else f"{value:g}"
