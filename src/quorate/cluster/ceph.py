@@ -3,7 +3,6 @@
 With this section, Ceph is the default store of images, volumes and the disks of servers.
 """
 
-import re
 from collections.abc import Iterator
 from ipaddress import IPv4Address
 from typing import Annotated
@@ -11,9 +10,9 @@ from typing import Annotated
 from pydantic import BeforeValidator
 
 from quorate.cluster.filling.worked import Worked
-from quorate.cluster.findings import Path, Problem, Severity, quoted
+from quorate.cluster.findings import Path, Problem, unused_key
 from quorate.cluster.keys.schema_base import Written
-from quorate.cluster.keys.values import address, items, kind, text, wrong
+from quorate.cluster.keys.values import address, items, kind, matching, text, wrong
 from quorate.cluster.model import CEPH, Ceph, Cluster
 
 POOLS = {"images": "images", "volumes": "volumes", "backups": "backups", "servers": "vms"}
@@ -38,13 +37,9 @@ def _monitors(value: object) -> tuple[IPv4Address, ...]:
     return tuple(dict.fromkeys(items(address, value)))
 
 
-def _name(value: object) -> str:
-    name = text(value, "volumes")
-    if not re.fullmatch(r"\w[\w.-]{0,63}", name, re.ASCII):
-        raise wrong("bad-name", f"{quoted(name)} is not a valid name here", "Use letters, digits, `_`, `.` and `-`.")
-    return name
-
-
+_name = matching(
+    r"\w[\w.-]{0,63}", "bad-name", "a valid name here", "volumes", "Use letters, digits, `_`, `.` and `-`."
+)
 Pool = Annotated[str | None, BeforeValidator(_name)]
 User = Annotated[str | None, BeforeValidator(lambda value: _name(text(value, "cinder").removeprefix("client.")))]
 
@@ -100,6 +95,4 @@ def problems(cluster: Cluster) -> Iterator[Problem]:
             yield Problem("bad-store", KEYS[use], "the cluster file has no section `ceph`", todo=todo, also=((CEPH,),))
     elif not cluster.ceph_uses:
         todo = "Remove it, or write `store: ceph` for `image` or `block-storage`."
-        yield Problem(
-            "key-unused", (CEPH,), "no service uses `ceph`", todo=todo, at_key=True, severity=Severity.WARNING
-        )
+        yield unused_key((CEPH,), "no service uses `ceph`", todo)

@@ -69,6 +69,11 @@ class Problem:
         return self.whole and any(cause[: len(path)] == path for path in paths for cause in broken)
 
 
+def unused_key(path: Path, what: str, todo: str, *also: Path, whole: bool = False) -> Problem:
+    """The warning about a key without an effect."""
+    return Problem("key-unused", path, what, todo=todo, also=also, whole=whole, at_key=True, severity=Severity.WARNING)
+
+
 @dataclass(frozen=True)
 class Finding:
     """One message about a cluster file."""

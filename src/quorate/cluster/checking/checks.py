@@ -18,7 +18,7 @@ from quorate.cluster.checking.provider_network_checks import problems as provide
 from quorate.cluster.checking.service_checks import problems as service_problems
 from quorate.cluster.filling.defaults import NETWORKS
 from quorate.cluster.filling.worked import Worked
-from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion, unused_key
 from quorate.cluster.keys.schema import WrittenCluster
 from quorate.cluster.keys.values import is_dns_name
 from quorate.cluster.model import Api, BlockStorage, Cluster, Database, Messaging, Network, Use, fronts
@@ -69,10 +69,10 @@ def problems(file: File) -> Iterator[Problem]:
         _compute_nodes_reach_volumes,
         _front_has_a_network,
         _fronts_have_two_names,
-        _every_node_can_be_fenced,
-        _disks_keep_their_names,
     ):
         yield from check(file)
+    yield from bmc_checks.problems(file.written, file.cluster)
+    yield from _disks_keep_their_names(file)
     yield from service_problems(file.written, file.cluster)
     yield from ceph_problems(file.cluster)
     yield from canary_problems(file.cluster)
@@ -317,8 +317,7 @@ def _front_has_a_network(file: File) -> Iterator[Problem]:
             yield Problem("missing", (*path, "fqdn"), what, todo=todo, also=((*path, "vip"), ("services",), *uses))
         elif apis and network.uses == {Use.API} and not network.vip:
             what, todo = f"the APIs have no address on {network.name}", "For a public address, write its `vip`."
-            path = ("networks", network.name)
-            yield Problem("key-unused", path, what, todo=todo, whole=True, at_key=True, severity=Severity.WARNING)
+            yield unused_key(("networks", network.name), what, todo, whole=True)
         elif network.vip and (not apis or network not in fronts(networks.values())):
             why = "no service is reached through it"
             if apis and network.name in carriers:
@@ -340,10 +339,6 @@ def _fronts_have_two_names(file: File) -> Iterator[Problem]:
         path = ("networks", fronts(file.cluster.networks.values())[0].name, "fqdn")
         what, todo = f"{quoted(name)} is also the public name", "Write another name, or remove this one."
         yield Problem("same-name", path, what, "Services could get the public address and its certificate.", todo)
-
-
-def _every_node_can_be_fenced(file: File) -> Iterator[Problem]:
-    return bmc_checks.problems(file.written, file.cluster)
 
 
 def _disks_keep_their_names(file: File) -> Iterator[Problem]:

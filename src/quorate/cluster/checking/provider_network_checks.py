@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator
 from itertools import combinations, pairwise, product
 
 from quorate.cluster.filling.provider_networks import GATEWAYS, PROVIDER_NETWORKS
-from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion, unused_key
 from quorate.cluster.keys.schema import WrittenCluster
 from quorate.cluster.model import Cluster, NetworkService, ProviderNetwork
 
@@ -49,15 +49,8 @@ def _hosts(network: ProviderNetwork, cluster: Cluster) -> Iterator[Problem]:
             what = f"{network.name} has an interface on {quoted(host)}"
             yield _undeclared((*path, key, host), host, cluster, what, at_key=True)
         elif host not in network.on:
-            yield Problem(
-                "key-unused",
-                (*path, key, host),
-                f"this interface has no effect, because {network.name} isn't connected to {host}",
-                todo=f"Remove it, or add {host} to `on`.",
-                also=((*path, "on"),),
-                at_key=True,
-                severity=Severity.WARNING,
-            )
+            what = f"this interface has no effect, because {network.name} isn't connected to {host}"
+            yield unused_key((*path, key, host), what, f"Remove it, or add {host} to `on`.", (*path, "on"))
 
 
 def _undeclared(path: Path, host: str, cluster: Cluster, what: str, *, at_key: bool = False) -> Problem:
@@ -72,14 +65,13 @@ def _own_interfaces(network: ProviderNetwork, cluster: Cluster) -> Iterator[Prob
         nic = network.interface(host.name)
         for link in host.links.values():
             if nic in (each.partition(":")[0] for each in link.nics):
-                section = "nodes" if host.name in cluster.nodes else "compute-nodes"
                 yield Problem(
                     "nic-in-use",
                     _interface_path(network, host.name),
                     f"`{nic}` connects {host.name} to {link.network}, so it can't be its interface for {network.name}",
                     "Open vSwitch would take the interface, and the host would lose its address there.",
                     "Write another interface, or that of a VLAN on this one.",
-                    also=((section, host.name, "links", link.network, "nic"),),
+                    also=((*cluster.place_of(host.name), "links", link.network, "nic"),),
                 )
 
 

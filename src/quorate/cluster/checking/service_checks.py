@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from quorate.cluster.evacuation import SERVERS
-from quorate.cluster.findings import Path, Problem, Severity, quoted, repeated, suggestion
+from quorate.cluster.findings import Path, Problem, quoted, repeated, suggestion, unused_key
 from quorate.cluster.keys.schema import DEPENDS_ON, WrittenCluster
 from quorate.cluster.model import Api, Cluster, Database, Messaging, is_replicated
 
@@ -21,7 +21,6 @@ def problems(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
         _shared_keys_have_a_key_manager,
         _schedules_can_be_kept,
         _required_services_are_declared,
-        _compute_nodes_have_their_services,
         _objectives_of_services,
     ):
         yield from check(written, cluster)
@@ -92,15 +91,8 @@ def _galera_keys_have_galera(written: WrittenCluster, cluster: Cluster) -> Itera
     above: Path = ("services", "database")
     for key in ("arbitrator", "member_timeout"):
         if getattr(given, key):
-            yield Problem(
-                "key-unused",
-                (*above, key),
-                f"`{key}` has no effect on a DRBD volume",
-                todo="Remove it, or write `replicated_by: galera`.",
-                also=((*above, "replicated_by"),),
-                at_key=True,
-                severity=Severity.WARNING,
-            )
+            what, todo = f"`{key}` has no effect on a DRBD volume", "Remove it, or write `replicated_by: galera`."
+            yield unused_key((*above, key), what, todo, (*above, "replicated_by"))
 
 
 def _arbitrator_is_a_third_node(_written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
@@ -128,15 +120,8 @@ def _volume_keys_have_a_volume(written: WrittenCluster, cluster: Cluster) -> Ite
     if given.block_storage and services.block_storage and not is_replicated(services.block_storage):
         unused += [("block-storage", key, "store") for key in ("size", "vip") if getattr(given.block_storage, key)]
     for service, key, chosen_by in unused:
-        yield Problem(
-            "key-unused",
-            ("services", service, key),
-            f"`{key}` has no effect on {service} without a DRBD volume",
-            todo=f"Remove it, or write `{chosen_by}: drbd`.",
-            also=(("services", service, chosen_by),),
-            at_key=True,
-            severity=Severity.WARNING,
-        )
+        above, what = ("services", service), f"`{key}` has no effect on {service} without a DRBD volume"
+        yield unused_key((*above, key), what, f"Remove it, or write `{chosen_by}: drbd`.", (*above, chosen_by))
 
 
 def _bucket_keys_have_a_bucket(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
@@ -145,15 +130,8 @@ def _bucket_keys_have_a_bucket(written: WrittenCluster, cluster: Cluster) -> Ite
     for key in ("endpoint", "region"):
         if backup and getattr(backup, key) and not backup.to.startswith("s3://"):
             path = ("services", "database", "backup")
-            yield Problem(
-                "key-unused",
-                (*path, key),
-                f"`{key}` has no effect on backups that aren't stored in S3",
-                todo="Remove it, or write `to: s3://BUCKET/PREFIX`.",
-                also=((*path, "to"),),
-                at_key=True,
-                severity=Severity.WARNING,
-            )
+            what = f"`{key}` has no effect on backups that aren't stored in S3"
+            yield unused_key((*path, key), what, "Remove it, or write `to: s3://BUCKET/PREFIX`.", (*path, "to"))
 
 
 def _shared_keys_have_a_key_manager(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
@@ -197,30 +175,21 @@ def _schedules_can_be_kept(written: WrittenCluster, cluster: Cluster) -> Iterato
 
 def _required_services_are_declared(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
     declared = cluster.services.declared()
-    for name in declared:
-        if missing := [other for other in DEPENDS_ON.get(name, ()) if other not in declared]:
+    needs: list[tuple[Path, str, tuple[str, ...]]] = [
+        (("services", name), f"{name} needs", DEPENDS_ON.get(name, ())) for name in declared
+    ]
+    if cluster.compute_nodes:
+        needs.append((("compute-nodes",), "compute nodes need", ("compute", "network")))
+    for path, who, needed in needs:
+        if missing := [other for other in needed if other not in declared]:
             yield Problem(
                 "missing-service",
-                ("services", name),
-                f"{name} needs {' and '.join(missing)}, which {'is' if len(missing) == 1 else 'are'} not declared",
+                path,
+                f"{who} {' and '.join(missing)}, which {'is' if len(missing) == 1 else 'are'} not declared",
                 todo=f"Add {', '.join(f'`{other}:`' for other in missing)} under `services`.",
                 also=tuple(("services", other) for other in missing),
                 at_key=True,
             )
-
-
-def _compute_nodes_have_their_services(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:
-    declared = cluster.services.declared()
-    missing = [name for name in ("compute", "network") if name not in declared]
-    if cluster.compute_nodes and missing:
-        yield Problem(
-            "missing-service",
-            ("compute-nodes",),
-            f"compute nodes need {' and '.join(missing)}, which {'is' if len(missing) == 1 else 'are'} not declared",
-            todo=f"Add {', '.join(f'`{name}:`' for name in missing)} under `services`.",
-            also=tuple(("services", name) for name in missing),
-            at_key=True,
-        )
 
 
 def _objectives_of_services(written: WrittenCluster, cluster: Cluster) -> Iterator[Problem]:

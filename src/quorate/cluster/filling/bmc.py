@@ -24,7 +24,7 @@ def default_address(number: int) -> IPv4Address:
 def work_out_bmc(worked: Worked, host: Path, number: int, written: WrittenBmc) -> Bmc:
     """The complete BMC. `number` is the host number of the default address."""
     path = (*host, "bmc")
-    found = _as_written(worked, path, written, "redfish", "port", "cipher", "privilege", "ca")
+    found = worked.given(path, written, "redfish", "port", "cipher", "privilege", "ca")
     if written.kind in ("ipmi", None):
         why = f"host number {number} on the BMC network {BMC_NETWORK}"
         found["ipmi"] = worked.choose((*path, "ipmi"), written.ipmi, default_address(number), why)
@@ -40,19 +40,12 @@ def work_out_bmc(worked: Worked, host: Path, number: int, written: WrittenBmc) -
 
 
 def _device(worked: Worked, path: Path, written: WrittenFenceDevice) -> dict[str, Any]:
-    found = _as_written(worked, path, written, "agent", "options")
+    found = worked.given(path, written, "agent", "options")
     if written.agent:
         package = written.agent.replace("fence_", "fence-agents-", 1).replace("_", "-")
         found["package"] = worked.choose((*path, "package"), written.package, package, "named after the agent")
     return found | {
         "timeout": worked.choose((*path, "timeout"), written.timeout, BMC_TIMEOUT, "enough for a slow BMC"),
         "wait": worked.choose((*path, "wait"), written.wait, BMC_WAIT, "a BMC may report the old state for a moment"),
-        **{key: value.need for key, value in _as_written(worked, path, written, "via", "power").items()},
+        **{key: value.need for key, value in worked.given(path, written, "via", "power").items()},
     }
-
-
-def _as_written(worked: Worked, path: Path, written: WrittenFenceDevice, *keys: str) -> dict[str, Any]:
-    """The values of keys that have no default."""
-    found = {key: value for key in keys if (value := getattr(written, key)) is not None}
-    worked.origins.update({(*path, key): (*path, key) for key in found})
-    return found

@@ -309,8 +309,7 @@ def _api(
     path = ("services", name)
     engine = worked.choose((*path, "engine"), written.engine, ENGINES[name], ONLY_ONE)
     settings = work_out_settings(worked, (*path, "settings"), written.settings)
-    if written.files is not None:
-        worked.origins[(*path, "files")] = (*path, "files")
+    worked.given(path, written, "files")
     store = _store(worked, path, written, has_ceph=has_ceph)
     is_replicated = store is not None and store.kind == "drbd"
     count, why = (2, "the first two nodes") if is_replicated else (len(nodes), "every node")
@@ -321,8 +320,7 @@ def _api(
         size = worked.choose((*path, "size"), written.size, 1 << 30, ENOUGH) if is_replicated else None
         return Image(**dict(api), store=store, size=size)
     if isinstance(written, WrittenBlockStorage):
-        if written.backup:
-            worked.origins[(*path, "backup")] = (*path, "backup")
+        worked.given(path, written, "backup")
         if not is_replicated:
             return BlockStorage(**dict(api), store=store, backup=written.backup)
         size = worked.choose((*path, "size"), written.size, FIRST_VOLUMES, "enough for a first volume of 1 GiB")
@@ -351,10 +349,7 @@ def _store(worked: Worked, service: Path, written: WrittenApi, *, has_ceph: bool
         return worked.choose(path, written.store, Store(kind=CEPH), HAS_CEPH)
     if isinstance(written, WrittenImage):
         return worked.choose(path, written.store, Store(kind="drbd"), "needs no external storage")
-    if not isinstance(written, WrittenBlockStorage) or written.store is None:
-        return None
-    worked.origins[path] = path
-    return written.store
+    return worked.given(service, written, "store").get("store") if isinstance(written, WrittenBlockStorage) else None
 
 
 def _objectives(worked: Worked, written: dict[str, WrittenObjective], services: list[str]) -> dict[str, Objective]:

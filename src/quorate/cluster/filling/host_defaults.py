@@ -131,8 +131,7 @@ def _link(worked: Worked, host: Path, network: Network, written: WrittenLink | N
     path, body = (*host, "links", network.name), written or WrittenLink()
     why = f"host number {number} on {network.name}"
     address = worked.choose((*path, "address"), body.address, host_number(network.cidr, number), why)
-    if body.nic is not None:
-        worked.origins[(*path, "nic")] = (*path, "nic")
+    worked.given(path, body, "nic")
     interface = IPv4Interface(f"{address}/{network.range_of(address).prefixlen}")
     via = work_out_need(worked, (*path, "via"), body.via)
     return Link(network=network.name, address=interface, nics=body.nic or (), via=via)

@@ -37,9 +37,7 @@ def _provider_network(
     worked: Worked, name: str, written: WrittenProviderNetwork, hosts: tuple[str, ...], why: str
 ) -> ProviderNetwork:
     path = (*PROVIDER_NETWORKS, name)
-    for key in ("vlans", "mtu"):
-        if getattr(written, key) is not None:
-            worked.origins[(*path, key)] = (*path, key)
+    given = worked.given(path, written, "vlans", "mtu")
     for host in written.nics:
         worked.origins[(*path, "nics", host)] = (*path, "nics", host)
     return ProviderNetwork(
@@ -47,8 +45,7 @@ def _provider_network(
         nic=worked.need((*path, "nic"), written.nic, "", "Write the hosts' interface to it, for example `nic: eno2`."),
         on=worked.choose((*path, "on"), written.on, hosts, why),
         nics={host: nic for host, nic in written.nics.items() if nic},
-        vlans=written.vlans or (),
-        mtu=written.mtu,
+        **given,
         via=work_out_need(worked, (*path, "via"), written.via),
         switches={
             host: need

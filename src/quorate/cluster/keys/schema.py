@@ -10,6 +10,7 @@ from pydantic import BeforeValidator, Field, field_validator
 from quorate.cluster.canary import WrittenCanary
 from quorate.cluster.ceph import WrittenCeph, WrittenPools, WrittenUsers
 from quorate.cluster.findings import Path
+from quorate.cluster.keys import values
 from quorate.cluster.keys.schema_base import Written
 from quorate.cluster.keys.schema_bmc import WrittenBmc, WrittenFenceDevice
 from quorate.cluster.keys.schema_facility import (
@@ -26,44 +27,7 @@ from quorate.cluster.keys.schema_facility import (
 )
 from quorate.cluster.keys.service_settings import Files, Folder, Literals, Options
 from quorate.cluster.keys.stores import Images, VolumeBackups, Volumes
-from quorate.cluster.keys.values import (
-    Address,
-    Addresses,
-    BackupAge,
-    BackupInterval,
-    BackupPlace,
-    Cidr,
-    Count,
-    CpuModel,
-    Days,
-    Device,
-    DiskTimeout,
-    Duration,
-    Endpoint,
-    Flag,
-    Fqdn,
-    Interface,
-    Interfaces,
-    Login,
-    LostWrites,
-    MemberTimeout,
-    Memory,
-    Mtu,
-    Name,
-    Names,
-    Port,
-    Processes,
-    Region,
-    Replicas,
-    Silence,
-    Size,
-    Subnets,
-    Token,
-    Uses,
-    VlanRanges,
-    Zone,
-    word,
-)
+from quorate.cluster.keys.values import word
 
 MOST_NODES = 32
 MOST_NETWORKS = 8
@@ -73,21 +37,21 @@ MOST_NETWORKS = 8
 class WrittenNetwork(Written):
     """One network."""
 
-    cidr: Cidr = None
-    uses: Uses = None
-    vip: Address = None
+    cidr: values.Cidr = None
+    uses: values.Uses = None
+    vip: values.Address = None
     link: Annotated[str | None, BeforeValidator(word("ethernet", "infiniband"))] = None
     gateway: Any = None
-    fqdn: Fqdn = None
-    mtu: Mtu = None
-    subnets: Subnets = None
+    fqdn: values.Fqdn = None
+    mtu: values.Mtu = None
+    subnets: values.Subnets = None
 
 
 class WrittenLink(Written):
     """A host's link to a network."""
 
-    address: Address = None
-    nic: Interfaces = None
+    address: values.Address = None
+    nic: values.Interfaces = None
     via: Any = None
 
 
@@ -100,39 +64,39 @@ class WrittenHost(Written):
     power: Any = None
     needs: All = None
     cards: Cards = None
-    mtbf: Duration = None
-    mttr: Duration = None
+    mtbf: values.Duration = None
+    mttr: values.Duration = None
 
 
 class WrittenNode(WrittenHost):
     """One controller."""
 
-    data: Device = None
+    data: values.Device = None
 
 
 class WrittenGroup(WrittenHost):
     """What several compute nodes have in common."""
 
-    availability_zone: Zone = None
-    cpu_model: CpuModel = None
-    reserved_memory: Memory = None
+    availability_zone: values.Zone = None
+    cpu_model: values.CpuModel = None
+    reserved_memory: values.Memory = None
     settings: Files = None
 
 
 class WrittenComputeNode(WrittenGroup):
     """One compute node."""
 
-    group: Name = None
+    group: values.Name = None
 
 
 class WrittenBackup(Written):
     """The backups of the database."""
 
-    to: BackupPlace = None
-    endpoint: Endpoint = None
-    region: Region = None
-    every: BackupInterval = None
-    keep: BackupAge = None
+    to: values.BackupPlace = None
+    endpoint: values.Endpoint = None
+    region: values.Region = None
+    every: values.BackupInterval = None
+    keep: values.BackupAge = None
 
 
 class WrittenDatabase(Written):
@@ -140,12 +104,12 @@ class WrittenDatabase(Written):
 
     engine: Annotated[str | None, BeforeValidator(word("mariadb"))] = None
     replicated_by: Annotated[str | None, BeforeValidator(word("drbd", "galera"))] = None
-    on: Replicas = None
-    arbitrator: Name = None
-    member_timeout: MemberTimeout = None
-    size: Size = None
-    vip: Address = None
-    port: Port = None
+    on: values.Replicas = None
+    arbitrator: values.Name = None
+    member_timeout: values.MemberTimeout = None
+    size: values.Size = None
+    vip: values.Address = None
+    port: values.Port = None
     backup: WrittenBackup | None = None
     settings: Options = None
 
@@ -155,10 +119,10 @@ class WrittenMessaging(Written):
 
     engine: Annotated[str | None, BeforeValidator(word("rabbitmq"))] = None
     replicated_by: Annotated[str | None, BeforeValidator(word("quorum", "drbd"))] = None
-    on: Names = None
-    size: Size = None
-    vip: Address = None
-    port: Port = None
+    on: values.Names = None
+    size: values.Size = None
+    vip: values.Address = None
+    port: values.Port = None
     settings: Options = None
 
 
@@ -170,7 +134,7 @@ class WrittenApi(Written):
     """The services that it needs."""
 
     engine: str | None = None
-    on: Names = None
+    on: values.Names = None
     settings: Files = None
     files: Folder = None
 
@@ -191,7 +155,7 @@ class WrittenImage(WrittenApi):
 
     ENGINE, NEEDS = "glance", ("database", "identity")
     store: Images = None
-    size: Size = None
+    size: values.Size = None
 
 
 class WrittenPlacement(WrittenApi):
@@ -205,23 +169,23 @@ class WrittenCompute(WrittenApi):
 
     ENGINE, NEEDS = "nova", ("database", "messaging", "identity", "image", "placement")
     disks: Annotated[str | None, BeforeValidator(word("local", "ceph"))] = None
-    evacuate: Flag = None
-    evacuate_after: Silence = None
-    evacuate_at_most: Count = None
-    evacuate_impaired: Flag = None
-    move_encrypted: Flag = None
-    processes: Processes = None
-    max_processes: Processes = None
+    evacuate: values.Flag = None
+    evacuate_after: values.Silence = None
+    evacuate_at_most: values.Count = None
+    evacuate_impaired: values.Flag = None
+    move_encrypted: values.Flag = None
+    processes: values.Processes = None
+    max_processes: values.Processes = None
 
 
 class WrittenProviderNetwork(Written):
     """A physical network for servers and routers."""
 
-    nic: Interface = None
-    on: Names = None
-    nics: dict[str, Interface] = Field(default_factory=dict)
-    vlans: VlanRanges = None
-    mtu: Mtu = None
+    nic: values.Interface = None
+    on: values.Names = None
+    nics: dict[str, values.Interface] = Field(default_factory=dict)
+    vlans: values.VlanRanges = None
+    mtu: values.Mtu = None
     via: Any = None
     switches: dict[str, Any] = Field(default_factory=dict)
 
@@ -231,10 +195,10 @@ class WrittenNetworkService(WrittenApi):
 
     ENGINE, NEEDS = "neutron", ("database", "messaging", "identity")
     provider_networks: dict[str, WrittenProviderNetwork] = Field(default_factory=dict)
-    gateways: Names = None
-    resolvers: Addresses = None
-    processes: Processes = None
-    max_processes: Processes = None
+    gateways: values.Names = None
+    resolvers: values.Addresses = None
+    processes: values.Processes = None
+    max_processes: values.Processes = None
 
 
 class WrittenBlockStorage(WrittenApi):
@@ -242,8 +206,8 @@ class WrittenBlockStorage(WrittenApi):
 
     ENGINE, NEEDS = "cinder", ("database", "messaging", "identity")
     store: Volumes = None
-    size: Size = None
-    vip: Address = None
+    size: values.Size = None
+    vip: values.Address = None
     backup: VolumeBackups = None
 
 
@@ -307,25 +271,25 @@ DEPENDS_ON = {key: each.NEEDS for key, each in APIS.items()}
 class WrittenObjective(Written):
     """The objective of a service."""
 
-    downtime: Duration = None
-    lost_writes: LostWrites = None
-    per_year: Duration = None
+    downtime: values.Duration = None
+    lost_writes: values.LostWrites = None
+    per_year: values.Duration = None
 
 
 class WrittenCluster(Written):
     """The whole file. Its short forms have been expanded before (`short_forms`, `ranges`)."""
 
-    cluster: Name = None
+    cluster: values.Name = None
     nodes: Annotated[dict[str, WrittenNode], Field(max_length=MOST_NODES)] | None = None
     compute_nodes: dict[str, WrittenComputeNode] = Field(default_factory=dict, alias="compute-nodes")
     compute_groups: dict[str, WrittenGroup] = Field(default_factory=dict, alias="compute-groups")
-    region: Region = None
-    ssh_user: Login = None
-    metrics_port: Port = None
-    purge_after: Days = None
+    region: values.Region = None
+    ssh_user: values.Login = None
+    metrics_port: values.Port = None
+    purge_after: values.Days = None
     networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
-    token: Token = None
-    disk_timeout: DiskTimeout = None
+    token: values.Token = None
+    disk_timeout: values.DiskTimeout = None
     ceph: Declared[WrittenCeph] = None
     services: WrittenServices = WrittenServices()
     canary: Declared[WrittenCanary] = None

@@ -1,28 +1,17 @@
 """The keys of a host's `bmc`, as written, and the checks of their single values."""
 
 import re
-from collections.abc import Callable
 from ipaddress import IPv4Address
 from typing import Annotated
 
 from pydantic import BeforeValidator
 
 from quorate.cluster.findings import quoted
+from quorate.cluster.keys import values
 from quorate.cluster.keys.schema_base import Written
 from quorate.cluster.keys.schema_facility import Any
 from quorate.cluster.keys.service_settings import Options
-from quorate.cluster.keys.values import (
-    BmcTimeout,
-    BmcUser,
-    BmcWait,
-    Cipher,
-    Flag,
-    address,
-    is_dns_name,
-    text,
-    word,
-    wrong,
-)
+from quorate.cluster.keys.values import address, is_dns_name, matching, text, word, wrong
 
 NAME = r"[a-z0-9][a-z0-9-]{0,39}"
 KINDS = ("ipmi", "redfish", "agent")
@@ -45,18 +34,14 @@ def _port(value: object) -> int:
     return value
 
 
-def _name(pattern: str, of: str, example: str, hint: str = "") -> Callable[[object], str]:
-    def check(value: object) -> str:
-        if not re.fullmatch(pattern, written := text(value, example)):
-            raise wrong("bad-name", f"{quoted(written)} is not the name of {of}", f"For example `{example}`{hint}.")
-        return written
-
-    return check
-
-
-_agent = _name(r"fence_(?!quorate)[a-z0-9_]{1,40}", "an agent of fence-agents", "fence_apc_snmp")
-_package = _name(r"[a-z0-9][a-z0-9+.-]{0,60}[a-z0-9]", "a Debian package", "fence-agents-apc-snmp")
-_ca = _name(NAME, "a CA", "bmcs", ", for the certificate in the file `ca-bmcs` of the secrets folder")
+_agent = matching(
+    r"fence_(?!quorate)[a-z0-9_]{1,40}", "bad-name", "the name of an agent of fence-agents", "fence_apc_snmp"
+)
+_package = matching(
+    r"[a-z0-9][a-z0-9+.-]{0,60}[a-z0-9]", "bad-name", "the name of a Debian package", "fence-agents-apc-snmp"
+)
+_CA_FILE = "For example `bmcs`, for the certificate in the file `ca-bmcs` of the secrets folder."
+_ca = matching(NAME, "bad-name", "the name of a CA", "bmcs", _CA_FILE)
 
 
 class WrittenFenceDevice(Written):
@@ -65,8 +50,8 @@ class WrittenFenceDevice(Written):
     agent: Annotated[str | None, BeforeValidator(_agent)] = None
     package: Annotated[str | None, BeforeValidator(_package)] = None
     options: Options = None
-    timeout: BmcTimeout = None
-    wait: BmcWait = None
+    timeout: values.BmcTimeout = None
+    wait: values.BmcWait = None
     via: Any = None
     power: Any = None
 
@@ -77,11 +62,11 @@ class WrittenBmc(WrittenFenceDevice):
     ipmi: Annotated[IPv4Address | str | None, BeforeValidator(_address_or_name)] = None
     redfish: Annotated[IPv4Address | str | None, BeforeValidator(_address_or_name)] = None
     port: Annotated[int | None, BeforeValidator(_port)] = None
-    user: BmcUser = None
-    cipher: Cipher = None
+    user: values.BmcUser = None
+    cipher: values.Cipher = None
     privilege: Annotated[str | None, BeforeValidator(word("operator", "administrator"))] = None
     ca: Annotated[str | None, BeforeValidator(_ca)] = None
-    verify: Flag = None
+    verify: values.Flag = None
     outlets: dict[str, WrittenFenceDevice] | None = None
 
     @property

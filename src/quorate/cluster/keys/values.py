@@ -3,6 +3,7 @@
 An invalid value raises `wrong(...)`, which `loading.py` turns into a finding. None means that the key isn't written.
 """
 
+import math
 import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -75,7 +76,7 @@ def address(value: object) -> IPv4Address:
     written = text(value, "10.20.0.11")
     if re.fullmatch(r"([0-9A-Fa-f]{2}[:-]){5}[0-9A-Fa-f]{2}", written):
         raise wrong("bad-address", f"{quoted(written)} is a MAC address", "Write the IPv4 address instead.")
-    if _ipv6(written):
+    if written.count(":") > 1:
         raise wrong("ipv6", "IPv6 isn't supported yet", "Use the IPv4 address.")
     try:
         address = IPv4Address(written)
@@ -95,7 +96,7 @@ def address(value: object) -> IPv4Address:
 
 def _network(value: object) -> IPv4Network:
     written = text(value, "10.20.0.0/24")
-    if _ipv6(written):
+    if written.count(":") > 1:
         raise wrong("ipv6", "IPv6 isn't supported yet", "Use the IPv4 network.")
     try:
         network = IPv4Network(written, strict=False)
@@ -115,10 +116,6 @@ def _network(value: object) -> IPv4Network:
     return network
 
 
-def _ipv6(text: str) -> bool:
-    return text.count(":") > 1
-
-
 def _time(value: object, example: str) -> timedelta:
     """A duration, which may be zero."""
     written = text(value, example) if not isinstance(value, int) or isinstance(value, bool) else str(value)
@@ -130,14 +127,8 @@ def _time(value: object, example: str) -> timedelta:
 
 
 def _duration(value: object) -> timedelta:
-    example = "30s"
-    duration = _time(value, example)
-    if not duration:
-        raise wrong(
-            "impossible-objective",
-            "a duration can't be zero",
-            f"Write a positive duration, for example `{example}`.",
-        )
+    if not (duration := _time(value, "30s")):
+        raise wrong("impossible-objective", "a duration can't be zero", "Write a positive duration, for example `30s`.")
     return duration
 
 
@@ -179,30 +170,38 @@ def _whole(value: object) -> int:
     return value
 
 
+def _between(least: int, most: float, code: str, what: str, todo: str) -> Callable[[object], int]:
+    """A validator for a whole number. `what` may have `{}` for the number."""
+
+    def check(value: object) -> int:
+        if not least <= (number := _whole(value)) <= most:
+            raise wrong(code, what.format(number), todo)
+        return number
+
+    return check
+
+
+def matching(pattern: str, code: str, meaning: str, example: str, todo: str = "") -> Callable[[object], str]:
+    """A validator for a text. Without `todo`, the fix is the example."""
+
+    def check(value: object) -> str:
+        if not re.fullmatch(pattern, written := text(value, example), re.ASCII):
+            raise wrong(code, f"{quoted(written)} is not {meaning}", todo or f"For example `{example}`.")
+        return written
+
+    return check
+
+
+def _identifier(meaning: str, example: str) -> Callable[[object], str]:
+    """A validator for a name that goes into configuration files and commands."""
+    todo = f"Use letters, digits and `_.@-`, for example `{example}`."
+    return matching(r"\w[\w.@-]{0,63}", "bad-name", f"the name of {meaning}", example, todo)
+
+
 def _flag(value: object) -> bool:
     if not isinstance(value, bool):
         raise wrong("wrong-type", f"this is {kind(value)}, but must be true or false", "Write `true` or `false`.")
     return value
-
-
-def _count(value: object) -> int:
-    if (count := _whole(value)) < 1:
-        raise wrong("bad-setting", f"{count} is too few", "Write 1 or more.")
-    return count
-
-
-def _port(value: object) -> int:
-    port = _whole(value)
-    if not 1024 <= port <= 65535:
-        raise wrong("bad-port", f"a service without root privileges can't use port {port}", "Write 1024 to 65535.")
-    return port
-
-
-def _lost_writes(value: object) -> int:
-    count = _whole(value)
-    if count < 0:
-        raise wrong("impossible-objective", "the number of lost writes can't be negative", "Write `0` or more.")
-    return count
 
 
 def _device(value: object) -> str:
@@ -219,21 +218,6 @@ def _backup_place(value: object) -> str:
         backup_places.parse(written)
     except ValueError as error:
         raise wrong("bad-folder", f"{quoted(written)} {error}", f"For example {backup_places.EXAMPLES}.") from None
-    return written
-
-
-def _endpoint(value: object) -> str:
-    written = text(value, "https://s3.example.org")
-    if not re.fullmatch(r"https?://[\w.-]+(:[0-9]{1,5})?", written, re.ASCII):
-        todo = "For example `https://s3.example.org` or `http://10.20.0.9:9000`."
-        raise wrong("bad-endpoint", f"{quoted(written)} is not the address of a server for S3", todo)
-    return written
-
-
-def _region(value: object) -> str:
-    written = text(value, "eu-central-1")
-    if not re.fullmatch(r"[\w-]{1,64}", written, re.ASCII):
-        raise wrong("bad-region", f"{quoted(written)} is not the name of a region", "For example `eu-central-1`.")
     return written
 
 
@@ -270,20 +254,6 @@ def _interface(value: object) -> str:
     return name
 
 
-def _mtu(value: object) -> int:
-    mtu = _whole(value)
-    if not 1280 <= mtu <= 9216:  # the least for IPv6, and the most that usual switches forward
-        raise wrong("bad-mtu", f"{mtu} is not a usual MTU", "Write 1280 to 9216, for example `9000`.")
-    return mtu
-
-
-def _processes(value: object) -> int:
-    count = _whole(value)
-    if not 4 <= count <= 64:
-        raise wrong("bad-setting", f"an API can't have {count} processes", "Write 4 to 64. Two are kept for monitors.")
-    return count
-
-
 def _vlans(value: object) -> tuple[Vlans, ...]:
     """VLAN IDs and ranges of them: `100-199`, `300`, or a list."""
     return items(_vlan_range, value)
@@ -297,26 +267,6 @@ def _vlan_range(value: object) -> Vlans:
         what = f"{quoted(written)} is not a range of VLAN IDs"
         raise wrong("bad-vlans", what, "Write IDs from 1 to 4094, for example `[100-199, 300]`.")
     return first, last
-
-
-def _bmc_user(value: object) -> str:
-    written = text(value, "admin")
-    if not re.fullmatch(r"[\w.@+-]{1,16}", written, re.ASCII):  # IPMI 2.0: 16 bytes
-        raise wrong(
-            "bad-user",
-            f"{quoted(written)} is not a valid user name for a BMC",
-            "Use at most 16 letters, digits and `_.@+-`.",
-        )
-    return written
-
-
-def _cipher(value: object) -> int:
-    suite = _whole(value)
-    if not 1 <= suite <= 17:  # 0 asks for no password
-        raise wrong(
-            "bad-cipher", f"{suite} is not a valid IPMI cipher suite", "Write 1 to 17; most BMCs support `3` or `17`."
-        )
-    return suite
 
 
 def _list(value: object) -> tuple[str, ...]:
@@ -365,19 +315,6 @@ def is_dns_name(name: str) -> bool:
     return are_valid and len(name) <= 253 and not labels[-1].isdigit() and labels[0] != "localhost"
 
 
-def _identifier(meaning: str, example: str) -> Callable[[object], str]:
-    """A validator for a name that goes into configuration files and commands."""
-
-    def check(value: object) -> str:
-        written = text(value, example)
-        if not re.fullmatch(r"\w[\w.@-]{0,63}", written, re.ASCII):
-            todo = f"Use letters, digits and `_.@-`, for example `{example}`."
-            raise wrong("bad-name", f"{quoted(written)} is not the name of {meaning}", todo)
-        return written
-
-    return check
-
-
 def _several(check: Callable[[object], T]) -> Callable[[object], tuple[T, ...]]:
     """A validator for one value or a short list."""
 
@@ -407,6 +344,33 @@ def word(*words: str) -> Choice:
     """The validator for these words."""
     return Choice(words)
 
+
+_count = _between(1, math.inf, "bad-setting", "{} is too few", "Write 1 or more.")
+_port = _between(1024, 65535, "bad-port", "a service without root privileges can't use port {}", "Write 1024 to 65535.")
+_lost_writes = _between(
+    0, math.inf, "impossible-objective", "the number of lost writes can't be negative", "Write `0` or more."
+)
+_mtu = _between(1280, 9216, "bad-mtu", "{} is not a usual MTU", "Write 1280 to 9216, for example `9000`.")
+"""The least for IPv6, and the most that usual switches forward."""
+_processes = _between(
+    4, 64, "bad-setting", "an API can't have {} processes", "Write 4 to 64. Two are kept for monitors."
+)
+_cipher = _between(
+    1, 17, "bad-cipher", "{} is not a valid IPMI cipher suite", "Write 1 to 17; most BMCs support `3` or `17`."
+)
+"""Suite 0 asks for no password."""
+_region = matching(r"[\w-]{1,64}", "bad-region", "the name of a region", "eu-central-1")
+_bmc_user = matching(
+    r"[\w.@+-]{1,16}", "bad-user", "a valid user name for a BMC", "admin", "Use at most 16 letters, digits and `_.@+-`."
+)
+"""IPMI 2.0 has 16 bytes for it."""
+_endpoint = matching(
+    r"https?://[\w.-]+(:[0-9]{1,5})?",
+    "bad-endpoint",
+    "the address of an S3 server",
+    "https://s3.example.org",
+    "For example `https://s3.example.org` or `http://10.20.0.9:9000`.",
+)
 
 Address = Annotated[IPv4Address | None, BeforeValidator(address)]
 Addresses = Annotated[tuple[IPv4Address, ...] | None, BeforeValidator(_several(address))]
