@@ -1,6 +1,6 @@
 """Faults of a service's answers: its ports are open, but clients get no answer or only errors."""
 
-from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate import node
 from quorate.drill.faults import transient
@@ -11,12 +11,9 @@ from quorate.node.agents import ocf
 NAME = "impostor"
 
 
-def _replace_service(answers: str) -> Callable[[Tools, Target], Awaitable[None]]:
-    async def replace_service(tools: Tools, target: Target) -> None:
-        program = ("python3", "-I", "-S", "-c", node.program("faults/impostor"), answers, *target.units)
-        await transient.start(tools, target, NAME, *program, notify=True)
-
-    return replace_service
+async def _replace_service(tools: Tools, target: Target, answers: str) -> None:
+    program = ("python3", "-I", "-S", "-c", node.program("faults/impostor"), answers, *target.units)
+    await transient.start(tools, target, NAME, *program, notify=True)
 
 
 async def _release_ports(tools: Tools, target: Target) -> None:
@@ -29,7 +26,7 @@ MUTE = Fault(
     name="mute",
     needs=("commands",),
     description="{service} on {target} never answers, and can't be restarted there",
-    inject=_replace_service("silent"),
+    inject=partial(_replace_service, answers="silent"),
     heal=_release_ports,
     targets_service=True,
     failed_operation=("start", ocf.ERR_GENERIC),
@@ -41,7 +38,7 @@ ERRORS = Fault(
     name="errors",
     needs=("commands",),
     description="{service} on {target} answers only with status 500, and can't be restarted there",
-    inject=_replace_service("errors"),
+    inject=partial(_replace_service, answers="errors"),
     heal=_release_ports,
     targets_service=True,
     failed_operation=("start", ocf.ERR_GENERIC),

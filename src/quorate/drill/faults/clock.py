@@ -4,8 +4,8 @@ Membership, fencing and the data on disk must not depend on it: they use monoton
 a real cluster, because wrong time stamps would stay in databases and tokens.
 """
 
-import asyncio
 from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate import node
 from quorate.drill.faults import transient
@@ -31,14 +31,9 @@ async def _set_timers(tools: Tools, target: Target) -> None:
         await tools.commands.run_later(each, TIMER, DURATION + MARGIN, *_program("right"))
 
 
-def _step(seconds: float) -> Callable[[Tools, Target], Awaitable[None]]:
-    async def step(tools: Tools, target: Target) -> None:
-        await _set_timers(tools, target)
-        assert tools.commands
-        run = tools.commands.run
-        await asyncio.gather(*(run(each, *_program("step", f"{seconds:g}")) for each in target.nodes))
-
-    return step
+async def _step(tools: Tools, target: Target, seconds: float) -> None:
+    await _set_timers(tools, target)
+    await transient.run(tools, target, *_program("step", f"{seconds:g}"))
 
 
 async def _strobe(tools: Tools, target: Target) -> None:
@@ -66,8 +61,8 @@ def _clock(name: str, description: str, inject: Callable[[Tools, Target], Awaita
 
 
 FAULTS = (
-    _clock("clock-forward", f"the clock of {{target}} is set {STEP / 60:g} min forward", _step(STEP)),
-    _clock("clock-back", f"the clock of {{target}} is set {STEP / 60:g} min back", _step(-STEP)),
+    _clock("clock-forward", f"the clock of {{target}} is set {STEP / 60:g} min forward", partial(_step, seconds=STEP)),
+    _clock("clock-back", f"the clock of {{target}} is set {STEP / 60:g} min back", partial(_step, seconds=-STEP)),
     _clock(
         "clock-strobe",
         f"the clock of {{target}} is set {STEP / 60:g} min forward and back in turn each second",

@@ -1,7 +1,6 @@
 """Faults of the cluster's own daemons: Corosync, and those of Pacemaker, which `pacemakerd` restarts."""
 
-import asyncio
-from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate.drill.faults import transient
 from quorate.drill.faults.fault import Fault, Fencing, Lost, Tools, nothing_to_heal
@@ -16,22 +15,16 @@ REACTION_TIME = 10.0
 """Seconds in which the cluster starts to react."""
 
 
-def _send(signal: str, program: str) -> Callable[[Tools, Target], Awaitable[None]]:
-    async def send(tools: Tools, target: Target) -> None:
-        assert tools.commands
-        run = tools.commands.run
-        await asyncio.gather(*(run(node, "sh", "-c", SIGNAL, "sh", signal, program) for node in target.nodes))
-
-    return send
+async def _send(tools: Tools, target: Target, signal: str, program: str) -> None:
+    await transient.run(tools, target, "sh", "-c", SIGNAL, "sh", signal, program)
 
 
 RESUME = ("sh", "-c", SIGNAL, "sh", "CONT", "corosync")
 
 
 async def _freeze(tools: Tools, target: Target) -> None:
-    assert tools.commands
-    await asyncio.gather(*(tools.commands.run_later(node, TIMER, THAWED_AFTER, *RESUME) for node in target.nodes))
-    await _send("STOP", "corosync")(tools, target)
+    await transient.run_later(tools, target, TIMER, THAWED_AFTER, *RESUME)
+    await _send(tools, target, "STOP", "corosync")
 
 
 async def _thaw(tools: Tools, target: Target) -> None:
@@ -45,7 +38,7 @@ def _kill_daemon(
         name=name,
         needs=("commands",),
         description=f"SIGKILL to {program} on {{target}}",
-        inject=_send("KILL", program),
+        inject=partial(_send, signal="KILL", program=program),
         heal=nothing_to_heal,
         fencing=fencing,
         lasts=REACTION_TIME,
@@ -58,7 +51,7 @@ COROSYNC_KILL = Fault(
     name="corosync-kill",
     needs=("commands",),
     description="SIGKILL to Corosync on {target}",
-    inject=_send("KILL", "corosync"),
+    inject=partial(_send, signal="KILL", program="corosync"),
     heal=nothing_to_heal,
     lost=Lost.TARGET,
     fencing=Fencing.REQUIRED,
@@ -76,24 +69,17 @@ COROSYNC_FREEZE = Fault(
     predicted=True,
     safe=True,
 )
-# pacemaker-based, -controld and -execd hold the node's state: configuration, membership and running resources. Without
-# one of them the node may briefly lose its membership. The DC decides whether that was long enough to fence the node.
-PACEMAKERD_KILL = _kill_daemon("pacemakerd-kill", "pacemakerd")
-BASED_KILL = _kill_daemon("based-kill", "pacemaker-based", Fencing.ALLOWED)
-CONTROLD_KILL = _kill_daemon("controld-kill", "pacemaker-controld", Fencing.ALLOWED, ("one", "dc"))
-EXECD_KILL = _kill_daemon("execd-kill", "pacemaker-execd", Fencing.ALLOWED)
-FENCED_KILL = _kill_daemon("fenced-kill", "pacemaker-fenced")
-ATTRD_KILL = _kill_daemon("attrd-kill", "pacemaker-attrd")
-SCHEDULERD_KILL = _kill_daemon("schedulerd-kill", "pacemaker-schedulerd", default_targets=("dc",))
-
 FAULTS = (
     COROSYNC_KILL,
     COROSYNC_FREEZE,
-    PACEMAKERD_KILL,
-    BASED_KILL,
-    CONTROLD_KILL,
-    EXECD_KILL,
-    FENCED_KILL,
-    ATTRD_KILL,
-    SCHEDULERD_KILL,
+    # pacemaker-based, -controld and -execd hold the node's state: configuration, membership and running resources.
+    # Without one of them the node may briefly lose its membership. The DC decides whether that was long enough to
+    # fence the node.
+    _kill_daemon("pacemakerd-kill", "pacemakerd"),
+    _kill_daemon("based-kill", "pacemaker-based", Fencing.ALLOWED),
+    _kill_daemon("controld-kill", "pacemaker-controld", Fencing.ALLOWED, ("one", "dc")),
+    _kill_daemon("execd-kill", "pacemaker-execd", Fencing.ALLOWED),
+    _kill_daemon("fenced-kill", "pacemaker-fenced"),
+    _kill_daemon("attrd-kill", "pacemaker-attrd"),
+    _kill_daemon("schedulerd-kill", "pacemaker-schedulerd", default_targets=("dc",)),
 )

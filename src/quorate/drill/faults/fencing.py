@@ -8,10 +8,12 @@ A BMC that fails alone is noticed by a monitor and does no harm. With its node l
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate.drill.faults.fault import DURATION, Fault, Fencing, Lost, Tools
 from quorate.drill.faults.network import isolation
+from quorate.drill.faults.node import NODE_FREEZE
+from quorate.drill.faults.power import POWER_LOSS
 from quorate.drill.faults.targets import Target
 
 
@@ -25,13 +27,9 @@ async def _repair_bmcs(tools: Tools, target: Target) -> None:
     await asyncio.gather(*(tools.bmcs.behave(node) for node in target.nodes))
 
 
-def _cut_power(how: str) -> Callable[[Tools, Target], Awaitable[None]]:
-    async def inject(tools: Tools, target: Target) -> None:
-        assert tools.power
-        await _break_bmcs(tools, target, how)
-        await asyncio.gather(*(tools.power.off(node) for node in target.nodes))
-
-    return inject
+async def _cut_power(tools: Tools, target: Target, how: str) -> None:
+    await _break_bmcs(tools, target, how)
+    await POWER_LOSS.inject(tools, target)
 
 
 async def _restore_power(tools: Tools, target: Target) -> None:
@@ -43,15 +41,13 @@ async def _restore_power(tools: Tools, target: Target) -> None:
 
 
 async def _freeze(tools: Tools, target: Target) -> None:
-    assert tools.machine
     await _break_bmcs(tools, target, "slow")
-    await asyncio.gather(*(tools.machine.freeze(node) for node in target.nodes))
+    await NODE_FREEZE.inject(tools, target)
 
 
 async def _thaw(tools: Tools, target: Target) -> None:
-    assert tools.machine
     await _repair_bmcs(tools, target)
-    await asyncio.gather(*(tools.machine.thaw(node) for node in target.nodes))
+    await NODE_FREEZE.heal(tools, target)
 
 
 async def _isolate(tools: Tools, target: Target) -> None:
@@ -71,7 +67,7 @@ def _no_fencing(name: str, how: str, description: str) -> Fault:
         name=name,
         needs=("power", "bmcs"),
         description=description,
-        inject=_cut_power(how),
+        inject=partial(_cut_power, how=how),
         heal=_restore_power,
         lost=Lost.TARGET,
         fencing=Fencing.REQUIRED,

@@ -1,7 +1,7 @@
 """Faults of the packets that a node sends: lost, late, duplicated or corrupted, by tc-netem(8) on the node."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate.drill.faults.fault import DURATION, MARGIN, Fault, Fencing, Tools
 from quorate.drill.faults.targets import Target
@@ -19,19 +19,16 @@ def _addresses(target: Target, node: str) -> str:
     return " ".join(nodes[node] for nodes in target.wiring.addresses.values() if node in nodes)
 
 
-def _shape(*words: str) -> Callable[[Tools, Target], Awaitable[None]]:
-    async def shape(tools: Tools, target: Target) -> None:
-        assert tools.commands
-        commands = tools.commands
+async def _shape(tools: Tools, target: Target, words: list[str]) -> None:
+    assert tools.commands
+    commands = tools.commands
 
-        async def on(node: str) -> None:
-            addresses = _addresses(target, node)
-            await commands.run_later(node, TIMER, DURATION + MARGIN, "sh", "-c", UNSHAPE, "sh", addresses)
-            await commands.run(node, "sh", "-ec", SHAPE, "sh", addresses, *words)
+    async def on(node: str) -> None:
+        addresses = _addresses(target, node)
+        await commands.run_later(node, TIMER, DURATION + MARGIN, "sh", "-c", UNSHAPE, "sh", addresses)
+        await commands.run(node, "sh", "-ec", SHAPE, "sh", addresses, *words)
 
-        await asyncio.gather(*(on(node) for node in target.nodes))
-
-    return shape
+    await asyncio.gather(*(on(node) for node in target.nodes))
 
 
 async def _unshape(tools: Tools, target: Target) -> None:
@@ -46,7 +43,7 @@ def _netem(name: str, description: str, words: str, fencing: Fencing = Fencing.N
         name=name,
         needs=("commands",),
         description=description,
-        inject=_shape(*words.split()),
+        inject=partial(_shape, words=words.split()),
         heal=_unshape,
         fencing=fencing,
         lasts=DURATION,

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 
+from quorate.drill.faults import transient
 from quorate.drill.faults.fault import DURATION, MARGIN, Fault, Fencing, Lost, Tools, nothing_to_heal
 from quorate.drill.faults.targets import Target
 from quorate.errors import HostError
@@ -27,16 +28,12 @@ while True:
 
 
 async def _panic(tools: Tools, target: Target) -> None:
-    assert tools.commands
-    crash = ("sh", "-c", "echo c > /proc/sysrq-trigger")
-    await asyncio.gather(*(tools.commands.run_later(node, "panic", DELAY, *crash) for node in target.nodes))
+    await transient.run_later(tools, target, "panic", DELAY, "sh", "-c", "echo c > /proc/sysrq-trigger")
 
 
 async def reboot(tools: Tools, target: Target) -> None:
     """Restarts the nodes cleanly: systemd stops the cluster's daemons first, and these stop their resources."""
-    assert tools.commands
-    reboot = ("systemctl", "reboot")
-    await asyncio.gather(*(tools.commands.run_later(node, "reboot", DELAY, *reboot) for node in target.nodes))
+    await transient.run_later(tools, target, "reboot", DELAY, "systemctl", "reboot")
 
 
 async def _freeze(tools: Tools, target: Target) -> None:
@@ -51,10 +48,9 @@ async def _thaw(tools: Tools, target: Target) -> None:
 
 async def _start_hog(tools: Tools, target: Target, *options: str) -> None:
     """Runs a program as a systemd unit with a time limit."""
-    assert tools.commands
     limit = f"--property=RuntimeMaxSec={DURATION + MARGIN:g}"
     unit = ("systemd-run", "--quiet", "--collect", "--unit=quorate-drill-hog", limit)
-    await asyncio.gather(*(tools.commands.run(node, *unit, *options) for node in target.nodes))
+    await transient.run(tools, target, *unit, *options)
 
 
 async def _starve(tools: Tools, target: Target) -> None:

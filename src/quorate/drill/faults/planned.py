@@ -1,7 +1,7 @@
 """Planned maintenance by an operator. No node is fenced, and the objectives apply."""
 
 import dataclasses
-from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate.drill.faults.fault import DURATION, MARGIN, Fault, Tools, nothing_to_heal
 from quorate.drill.faults.node import reboot
@@ -32,15 +32,12 @@ async def _start_standby(
         await tools.commands.run(node, *_attribute(lifetime, node, "--update", "on"))
 
 
-def _leave_standby(lifetime: str) -> Callable[[Tools, Target], Awaitable[None]]:
-    async def leave_standby(tools: Tools, target: Target) -> None:
-        """Another member does it for a node that was fenced or whose Pacemaker doesn't run."""
-        assert tools.commands
-        for node in target.nodes:
-            others = target.wiring.rest((node,))
-            await tools.commands.undo(node, TIMER, *_end_standby(lifetime, node), others=others)
-
-    return leave_standby
+async def _leave_standby(tools: Tools, target: Target, lifetime: str) -> None:
+    """Another member does it for a node that was fenced or whose Pacemaker doesn't run."""
+    assert tools.commands
+    for node in target.nodes:
+        others = target.wiring.rest((node,))
+        await tools.commands.undo(node, TIMER, *_end_standby(lifetime, node), others=others)
 
 
 async def _reboot_in_turn(tools: Tools, target: Target) -> None:
@@ -62,7 +59,7 @@ async def _upgrade(tools: Tools, target: Target) -> None:
         await tools.membership.wait_until_idle(node)
         await tools.packages.configure(node)
         await tools.membership.wait_until_joined(node, standby=True)
-        await _leave_standby("forever")(tools, one)
+        await _leave_standby(tools, one, "forever")
         await tools.membership.wait_until_ready()
 
 
@@ -71,7 +68,7 @@ STANDBY = Fault(
     needs=("commands",),
     description=f"{{target}} is in standby for {DURATION:g} s",
     inject=_start_standby,
-    heal=_leave_standby("reboot"),
+    heal=partial(_leave_standby, lifetime="reboot"),
     lasts=DURATION,
     safe=True,
 )
@@ -90,7 +87,7 @@ ROLLING_UPGRADE = Fault(
     needs=("commands", "membership", "packages"),
     description="one node after another ({target}): standby, cluster stopped, `dpkg-reconfigure` of all packages",
     inject=_upgrade,
-    heal=_leave_standby("forever"),
+    heal=partial(_leave_standby, lifetime="forever"),
     lasts=1.0,
     safe=True,
     default_targets=("all",),

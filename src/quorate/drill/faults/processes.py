@@ -1,7 +1,7 @@
 """Faults of a service's processes."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate.drill.faults import transient
 from quorate.drill.faults.fault import DURATION, Fault, Tools, nothing_to_heal
@@ -27,13 +27,10 @@ def whom(*units: str) -> str:
     return f"--kill-whom={'main' if LIBVIRT in units else 'all'}"
 
 
-def _send(signal: str) -> Callable[[Tools, Target], Awaitable[None]]:
-    async def send(tools: Tools, target: Target) -> None:
-        assert tools.processes
-        for node in target.nodes:
-            await asyncio.gather(*(tools.processes.signal(node, unit, signal) for unit in target.units))
-
-    return send
+async def _send(tools: Tools, target: Target, signal: str) -> None:
+    assert tools.processes
+    for node in target.nodes:
+        await asyncio.gather(*(tools.processes.signal(node, unit, signal) for unit in target.units))
 
 
 async def _start_kill_loop(tools: Tools, target: Target) -> None:
@@ -51,16 +48,12 @@ def _resume(target: Target) -> tuple[str, ...]:
     return ("systemctl", "kill", "--kill-whom=all", "--signal=SIGCONT", "--", *target.units)
 
 
-def _freeze(seconds: float) -> Callable[[Tools, Target], Awaitable[None]]:
+async def _freeze(tools: Tools, target: Target, seconds: float) -> None:
     """SIGSTOP, and a timer on the node that resumes the processes."""
-
-    async def freeze(tools: Tools, target: Target) -> None:
-        assert tools.commands
-        for node in target.nodes:
-            await tools.commands.run_later(node, TIMER, seconds, *_resume(target))
-        await _send("SIGSTOP")(tools, target)
-
-    return freeze
+    assert tools.commands
+    for node in target.nodes:
+        await tools.commands.run_later(node, TIMER, seconds, *_resume(target))
+    await _send(tools, target, "SIGSTOP")
 
 
 async def _thaw(tools: Tools, target: Target) -> None:
@@ -71,7 +64,7 @@ KILL = Fault(
     name="kill",
     needs=("processes",),
     description="SIGKILL to all processes of {service} on {target}",
-    inject=_send("SIGKILL"),
+    inject=partial(_send, signal="SIGKILL"),
     heal=nothing_to_heal,
     targets_service=True,
     failed_operation=("monitor", ocf.NOT_RUNNING),
@@ -82,7 +75,7 @@ FREEZE = Fault(
     name="freeze",
     needs=("commands", "processes"),
     description="SIGSTOP to all processes of {service} on {target}",
-    inject=_freeze(THAWED_AFTER),
+    inject=partial(_freeze, seconds=THAWED_AFTER),
     heal=_thaw,
     targets_service=True,
     failed_operation=("monitor", ocf.ERR_GENERIC),
@@ -105,7 +98,7 @@ FREEZE_AWHILE = Fault(
     name="freeze-awhile",
     needs=("commands", "processes"),
     description=f"SIGSTOP to all processes of {{service}} on {{target}} for {PAUSE:g} s",
-    inject=_freeze(PAUSE),
+    inject=partial(_freeze, seconds=PAUSE),
     heal=_thaw,
     targets_service=True,
     lasts=PAUSE,

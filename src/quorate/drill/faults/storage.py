@@ -16,7 +16,7 @@ The device mapper puts the faulty disk below the logical volume that DRBD uses, 
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from functools import partial
 
 from quorate import node
 from quorate.drill.faults import transient
@@ -31,8 +31,6 @@ LYING_TIME = 5.0
 ALWAYS_BAD = ("0", "1")
 """Seconds for which the device mapper's `flakey` target works, and then fails."""
 
-Inject = Callable[[Tools, Target], Awaitable[None]]
-
 
 def _timer(target: Target) -> str:
     """Each volume has its own timer. A second timer of the same name would replace the first."""
@@ -44,15 +42,12 @@ def _program(*words: str) -> tuple[str, ...]:
     return ("python3", "-I", "-S", "-c", node.program("faults/disk"), *words)
 
 
-def _fill(command: str) -> Inject:
-    async def fill(tools: Tools, target: Target) -> None:
-        assert tools.commands and target.volume
-        folder = target.volume.mountpoint
-        for each in target.volume.hosts:  # it may be mounted on the other node by then
-            await tools.commands.run_later(each, _timer(target), DURATION + MARGIN, *_program("empty", folder))
-        await asyncio.gather(*(tools.commands.run(each, *_program(command, folder)) for each in target.nodes))
-
-    return fill
+async def _fill(tools: Tools, target: Target, command: str) -> None:
+    assert tools.commands and target.volume
+    folder = target.volume.mountpoint
+    for each in target.volume.hosts:  # it may be mounted on the other node by then
+        await tools.commands.run_later(each, _timer(target), DURATION + MARGIN, *_program("empty", folder))
+    await transient.run(tools, target, *_program(command, folder))
 
 
 async def _empty(tools: Tools, target: Target) -> None:
@@ -67,19 +62,15 @@ def _restore(target: Target) -> tuple[str, ...]:
 
 
 async def _change_disk(tools: Tools, target: Target, verb: str, *words: str) -> None:
-    assert tools.commands and target.volume
-    change = _program(verb, target.volume.logical_volume, *words)
-    await asyncio.gather(*(tools.commands.run(each, *change) for each in target.nodes))
+    assert target.volume
+    await transient.run(tools, target, *_program(verb, target.volume.logical_volume, *words))
 
 
-def _break_disk(verb: str, *words: str) -> Inject:
-    async def break_disk(tools: Tools, target: Target) -> None:
-        assert tools.commands
-        for each in target.nodes:
-            await tools.commands.run_later(each, _timer(target), DURATION + MARGIN, *_restore(target))
-        await _change_disk(tools, target, verb, *words)
-
-    return break_disk
+async def _break_disk(tools: Tools, target: Target, words: tuple[str, ...]) -> None:
+    assert tools.commands
+    for each in target.nodes:
+        await tools.commands.run_later(each, _timer(target), DURATION + MARGIN, *_restore(target))
+    await _change_disk(tools, target, *words)
 
 
 async def _repair_disk(tools: Tools, target: Target) -> None:
@@ -110,7 +101,7 @@ def _full_file_system(name: str, description: str, how: str) -> Fault:
         needs_kernel=NO_DISKS,
         needs=("commands",),
         description=description,
-        inject=_fill(how),
+        inject=partial(_fill, command=how),
         heal=_empty,
         targets_service=True,
         service_needs="volume",
@@ -133,7 +124,7 @@ def _faulty_disk(
         needs_kernel=NO_DISKS,
         needs=("commands",),
         description=description,
-        inject=_break_disk(*words),
+        inject=partial(_break_disk, words=words),
         heal=_repair_disk,
         targets_service=True,
         service_needs="volume",

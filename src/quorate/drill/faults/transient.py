@@ -1,4 +1,4 @@
-"""Transient systemd units that a drill runs on nodes, and common steps of healing."""
+"""Programs, timers and transient systemd units that a drill runs on nodes, and common steps of healing."""
 
 import asyncio
 import contextlib
@@ -11,16 +11,26 @@ FAILURE_COUNTS = "^(fail-count|last-failure)-"
 """The node attributes in which Pacemaker counts failures."""
 
 
+async def run(tools: Tools, target: Target, *argv: str) -> None:
+    """Runs a program on all nodes at once."""
+    assert tools.commands
+    await asyncio.gather(*(tools.commands.run(node, *argv) for node in target.nodes))
+
+
+async def run_later(tools: Tools, target: Target, timer: str, seconds: float, *argv: str) -> None:
+    """Sets a timer with a program on all nodes at once."""
+    assert tools.commands
+    await asyncio.gather(*(tools.commands.run_later(node, timer, seconds, *argv) for node in target.nodes))
+
+
 async def start(tools: Tools, target: Target, name: str, *argv: str, notify: bool = False) -> None:
     """Starts a program on each node, for `DURATION` at most.
 
     With `notify` it returns once the programs have reported that they are ready, sd_notify(3).
     """
-    assert tools.commands
     options = (f"--unit=quorate-drill-{name}", f"--property=RuntimeMaxSec={DURATION:g}")
     kind = ("--property=Type=notify", "--property=TimeoutStopSec=5") if notify else ("--property=TimeoutStopSec=5",)
-    run = ("systemd-run", "--quiet", "--collect", *options, *kind, "--", *argv)
-    await asyncio.gather(*(tools.commands.run(node, *run) for node in target.nodes))
+    await run(tools, target, "systemd-run", "--quiet", "--collect", *options, *kind, "--", *argv)
 
 
 async def stop(tools: Tools, target: Target, name: str) -> None:
