@@ -16,7 +16,7 @@ def read(secrets: Secrets, name: str) -> bytes:
             return path.read_bytes().rstrip(b"\n")
         except OSError:
             what, todo = (
-                "the host keys of the server for backups are missing",
+                "the host keys of the SSH server for backups are missing",
                 "`quorate backup` shows how to store them.",
             )
             raise InputError(what, where=str(path), todo=todo) from None

@@ -6,8 +6,9 @@ lost link:     monitor interval of the link + dampening + stops + starts on anot
                services that move first
 hanging disk:  limit for a disk without progress + monitor interval + fencing + starts, in order
 
-Detection times come from corosync.conf. Start times aren't in any configuration, so they are medians of the drills in
-docs/measured.md, or assumptions for services without a drill. The output marks both.
+Detection times come from corosync.conf. Start times aren't in any configuration, so they are medians of a few drills in
+the lab, or assumptions for services without a drill. The output marks both. The drills ran on an earlier version with
+slower steps, so the estimates are rather too long.
 """
 
 import dataclasses
@@ -39,7 +40,7 @@ DRILLS = "measured: median of power cuts in the lab, docs/measured.md"
 SWITCHES = "measured: median of planned switch-overs in the lab, docs/measured.md"
 ASSUMED = "assumed, not measured"
 FENCING = 4.4
-"""Seconds from the new membership until a node is confirmed off by IPMI."""
+"""Seconds from the new membership until a node is confirmed off by IPMI: the median of four power cuts."""
 KDUMP_WAITS = 60.0
 """Default of its parameter `timeout`, fence_kdump(8)."""
 MSGWAIT_SOURCE = "SBD's default, the disk's header wasn't read"
@@ -47,7 +48,7 @@ _PROMOTE = {"ocf:quorate:drbd": 1.3, "ocf:linbit:drbd": 2.9}
 _DEMOTE = {"ocf:quorate:drbd": 0.1, "ocf:linbit:drbd": 1.2}
 _MOUNT = {"ocf:quorate:filesystem": 0.65, "ocf:heartbeat:Filesystem": 3.05}
 _UNMOUNT = {"ocf:quorate:filesystem": 0.2, "ocf:heartbeat:Filesystem": 4.1}
-"""By agent, in seconds. Agents that start many programs take longer."""
+"""By agent, in seconds: medians of 3 to 12 runs. Agents that start many programs take longer."""
 MARIADB, MARIADB_STOPS = 3.05, 1.8
 START = 2.0
 STOP = 1.0
@@ -55,14 +56,14 @@ ADDRESS = 1.0
 HAPROXY = ("/etc/quorate/haproxy.cfg", "/etc/haproxy/haproxy.cfg")
 COROSYNC_DEFAULT, COROSYNC_2_DEFAULT = 3.0, 1.0
 """Token time-outs in seconds. No distribution ships Pacemaker 1 with Corosync 3."""
-BALANCER = "time until the load balancer removes the server"
+BALANCER = "time until the load balancer removes the backend"
 BROKERS = "measured: median of 3 drills in the lab, docs/measured.md; Erlang starts slowly on the lab's CPU"
 APIS = "measured: Keystone and Glance in the lab, docs/measured.md; Python starts slowly on the lab's CPU"
 _STARTS = {
     "ocf:quorate:rabbitmq": (57.3, BROKERS),
     "ocf:quorate:openstack-api": (10.0, APIS),
 }
-"""Seconds from the start of the agent until the server responds, and the source of the figure."""
+"""Seconds from the start of the agent until the daemon responds, and the source of the figure."""
 
 
 @dataclass(frozen=True)
@@ -101,7 +102,7 @@ class Budget:
 
     @property
     def is_balanced(self) -> bool:
-        """Whether the recovery consists of the load balancer's change to another server alone."""
+        """Whether the recovery consists of the load balancer's change to another backend alone."""
         return [part.name for part in self.parts] == [BALANCER]
 
     @property
@@ -350,7 +351,7 @@ def _limit(pacemaker: Pacemaker, id_: str, name: str) -> float:
 
 
 def _balancer(evidence: Evidence, service: Service, before: float) -> Iterator[Stage]:
-    """How long a load balancer still sends requests to a lost server after the failover (`before`)."""
+    """How long a load balancer still sends requests to a lost backend after the failover (`before`)."""
     for host, path in ((host, path) for host in evidence.hosts.values() for path in HAPROXY):
         file = host.files.get(path)
         if (
@@ -370,7 +371,7 @@ def _balancer(evidence: Evidence, service: Service, before: float) -> Iterator[S
 
 
 def balancer_delay(text: str, *, has_requests: bool = False) -> float:
-    """Seconds until HAProxy removes a lost server.
+    """Seconds until HAProxy removes a lost backend.
 
     The first check fails `inter` after the last good one, then `fall` - 1 more follow, `fastinter` apart. HAProxy's
     defaults are 2 s and 3 checks. With `on-error fastinter`, a failed request brings the first check forward.
@@ -398,7 +399,7 @@ def _is_active_on_one_node(pacemaker: Pacemaker, service: Service) -> bool:
 
 
 def _process(pacemaker: Pacemaker, service: Service) -> Iterator[Stage]:
-    """The restart of the server process, which is the last resource that starts. Nothing if no monitor detects it."""
+    """The restart of the daemon, which is the last resource that starts. Nothing if no monitor detects it."""
     alone = _is_active_on_one_node(pacemaker, service)
     whole = [each for each in service.primitives if alone or _moves(pacemaker, each)]
     addresses = {primitive.id for primitive, _ in floating(pacemaker)}

@@ -14,7 +14,7 @@ MEMBERSHIP = 2.2
 HANG = 42.0
 """Seconds until a node that answers pings counts as hung (`quorate.node.evacuation.impaired`)."""
 RESTART = 46.0
-"""Seconds from the request until the lab's small server answers (docs/measured.md)."""
+"""Seconds from the request until the lab's small server answers."""
 
 
 def downtime(cluster: Cluster, *, hangs: bool = False) -> float:

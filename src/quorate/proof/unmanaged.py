@@ -19,7 +19,7 @@ OTHERS = "those on the other nodes continue; its own work in progress fails"
 NO_CHANGES = "the host's servers keep running, but can't be created or changed"
 NO_PORTS = "existing ports of the host keep working; changes wait"
 EFFECTS = {
-    **{each.unit: "the other two servers continue; traffic isn't affected" for each in ovn.DATABASES},
+    **{each.unit: "the other two database servers continue; traffic isn't affected" for each in ovn.DATABASES},
     memcached.UNIT: "services do without its cached values; requests are a little slower",
     ovn.NORTHD: "changes of networks wait until another one is active; traffic isn't affected",
     "ovsdb-server.service": NO_PORTS,

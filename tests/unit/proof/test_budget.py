@@ -35,7 +35,7 @@ def test_a_node_that_dies(cluster: Cluster) -> None:
     assert [part.seconds for part in found.parts[:2]] == [1.0, 1.2]
     assert all("docs/measured.md" in part.source for part in found.parts[2:])
     assert found.is_met
-    # Ten drills measured 10.5 to 13.5 s (docs/measured.md).
+    # The whole downtime was within these limits in the drills from which the steps come.
     assert 10.5 <= found.expected <= 13.5
     assert [part.limit for part in found.parts[2:]] == [85, 90, 60, 180]
 
@@ -91,7 +91,7 @@ def test_a_process_that_dies(cluster: Cluster) -> None:
 
 
 def test_a_single_broker_takes_about_a_minute_to_start() -> None:
-    """Drills of a broker on DRBD measured 57 s after a kill and 80 s after a power loss (docs/measured.md)."""
+    """Drills of a broker on DRBD measured 57 s after a kill and 80 s after a power loss."""
     services = "{database: , messaging: {replicated_by: drbd}}"
     cluster = load(f"cluster: one\nnodes: [a, b, c]\nservices: {services}\n".encode(), "one.yaml")
     design = work_out(cluster)
@@ -105,7 +105,7 @@ def test_a_single_broker_takes_about_a_minute_to_start() -> None:
 
 
 def test_a_balancer_does_not_help_if_only_one_server_has_the_volume() -> None:
-    """Drills that killed Glance measured 23 to 26 s (docs/measured.md)."""
+    """Drills that killed Glance measured 23 to 26 s."""
     file = Path(__file__).parents[3] / "examples/lab.yaml"
     text = file.read_text()
     shared = text.replace("image: #", "image: {store: {nfs: {export: 'nas:/images'}}} #")

@@ -65,7 +65,7 @@ def _placed_on_enough_nodes(written: WrittenCluster, cluster: Cluster) -> Iterat
                 yield Problem("galera-nodes", path, what, means, "List two nodes, or remove `arbitrator`.", also=also)
         elif isinstance(service, Database) and not on_volume and (count != 3 or twice):
             what = f"a Galera cluster needs exactly three nodes, not {'one twice' if twice else count}"
-            means = "Two of three servers are a majority, and continue when one is lost."
+            means = "Two of three Galera nodes are a majority, and continue when one is lost."
             yield Problem(
                 "galera-nodes", path, what, means, "List three nodes, or two and `arbitrator: NODE`.", also=also
             )
@@ -105,7 +105,7 @@ def _arbitrator_is_a_third_node(_written: WrittenCluster, cluster: Cluster) -> I
         what = f"the arbitrator is placed on {quoted(node)}, which isn't declared under `nodes`"
         yield Problem("undeclared-node", path, what, todo=suggestion(node, cluster.nodes), also=(("nodes", node),))
     elif node in database.on:
-        what, means = f"{node} has both a server and the arbitrator", "Its failure would take two of the three votes."
+        what, means = f"{node} has both MariaDB and the arbitrator", "Its failure would take two of the three votes."
         yield Problem("galera-nodes", path, what, means, "Name a node that isn't in `on`.", also=((*above, "on"),))
 
 

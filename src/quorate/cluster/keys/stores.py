@@ -92,7 +92,7 @@ class Stores:
 def _check_export(options: Mapping[str, str]) -> None:
     """Checks the export and its mount options (nfs(5))."""
     if not re.fullmatch(r"[^\s:/]+:/\S*|\[[0-9a-fA-F:]+\]:/\S*", options.get("export", "")):
-        todo = "Write `export: SERVER:/PATH`, with the path from exports(5) on the server."
+        todo = "Write `export: SERVER:/PATH`, with the path from exports(5) on the NFS server."
         raise wrong("bad-store", "nfs needs the option `export`, the folder to mount", todo, at=("export",))
     if re.search(r"\b(nfs)?vers=[23]\b", options.get("mount_options", "")):
         means = "Older versions need a port mapper on every node, which listens on all networks."

@@ -139,7 +139,7 @@ def clients_arrive_after_the_exports(pacemaker: Pacemaker, _: Evidence) -> Found
     If the address starts first, it also stops last. During a failover, clients then get stale file handles or I/O
     errors instead of a delay.
 
-    Fix: Start the address after the exports. If the server must bind to it, block the port with `portblock` until
+    Fix: Start the address after the exports. If a daemon must bind to it, block the port with `portblock` until
     the exports have started.
     """
     relations, providers = Relations(pacemaker), _providers(pacemaker)
@@ -156,11 +156,11 @@ def clients_arrive_after_the_exports(pacemaker: Pacemaker, _: Evidence) -> Found
 
 @on_pacemaker("server-without-address", WARNING)
 def an_address_follows_the_server(pacemaker: Pacemaker, _: Evidence) -> Found:
-    """An address runs with its server: the primary of a database, a web server, or the exports of NFS or iSCSI.
+    """An address runs with its daemon: the primary of a database, a web server, or the exports of NFS or iSCSI.
 
-    No address follows this server, and one address follows nothing. Its clients may reach a replica or an idle node.
+    No address follows this daemon, and one address follows nothing. Its clients may reach a replica or an idle node.
 
-    Fix: If the address is for this server, colocate them with the score `INFINITY`. For a database, name the role
+    Fix: If the address is for this daemon, colocate them with the score `INFINITY`. For a database, name the role
     `Promoted`.
     """
     relations, addresses = Relations(pacemaker, least=-FOREVER), _providers(pacemaker).get(ADDRESS, set())

@@ -140,7 +140,7 @@ def colocations_name_the_promoted_role(pacemaker: Pacemaker, _: Evidence) -> Fou
 def orders_wait_for_the_promotion(pacemaker: Pacemaker, _: Evidence) -> Found:
     """A resource that needs the primary of DRBD or Galera starts after the promotion.
 
-    Both start long before they are promoted. In between, DRBD's device isn't writable, and Galera's server doesn't run.
+    Both start long before they are promoted. In between, DRBD's device isn't writable, and MariaDB doesn't run.
 
     Fix: Set `first-action="promote" then-action="start"` in the constraint. In crmsh: `order NAME Mandatory:
     CLONE:promote FILESYSTEM:start`.
@@ -190,7 +190,7 @@ def ordered_resources_are_colocated(pacemaker: Pacemaker, _: Evidence) -> Found:
     """A resource runs on the node of the file system, the primary or the address with which it is ordered.
 
     With an order constraint alone, Pacemaker may mount the file system on one node and start the service on another.
-    Or it starts an address on a node without its server, and clients reach nothing.
+    Or it starts an address on a node without its daemon, and clients reach nothing.
 
     Fix: Add a colocation constraint with the score `INFINITY`, or put both resources into a group.
     """

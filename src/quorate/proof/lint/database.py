@@ -95,7 +95,7 @@ def the_binary_log_is_synced(evidence: Evidence) -> Found:
 def the_database_listens_for_its_clients(evidence: Evidence) -> Found:
     """The database listens on the floating address or on all addresses.
 
-    With loopback or a node's own address the server runs and its monitor succeeds. After a failover, however, clients
+    With loopback or a node's own address the daemon runs and its monitor succeeds. After a failover, however, clients
     can't reach it.
 
     Fix: Set `bind-address` to the floating address, or to `0.0.0.0` with a firewall.
@@ -117,8 +117,8 @@ def the_database_listens_for_its_clients(evidence: Evidence) -> Found:
 def both_servers_are_configured_alike(evidence: Evidence) -> Found:
     """The database has the same settings on every node that may run it.
 
-    Another log size, page size, data folder or SQL mode takes effect only after a failover. The server may then fail to
-    start.
+    Another log size, page size, data folder or SQL mode takes effect only after a failover. The database may then fail
+    to start.
 
     Fix: Copy the configuration from the active node.
     """

@@ -8,7 +8,7 @@ from quorate.proof.lint.rule import ERROR, Found, Hit, on_pacemaker
 
 @on_pacemaker("clone-not-promotable", ERROR)
 def servers_with_roles_are_promotable(pacemaker: Pacemaker, _: Evidence) -> Found:
-    """A server with a primary and replicas is in a promotable clone.
+    """A daemon with a primary and replicas is in a promotable clone.
 
     Agents such as `galera`, `pgsqlms`, `SAPHana` and `ovndb-servers` only start a replica. Without a promotion there is
     no primary, or the agent refuses to start.
@@ -23,7 +23,7 @@ def servers_with_roles_are_promotable(pacemaker: Pacemaker, _: Evidence) -> Foun
 
 @on_pacemaker("several-primaries", ERROR)
 def servers_have_one_primary(pacemaker: Pacemaker, _: Evidence) -> Found:
-    """A server with one writable instance has one primary.
+    """A daemon with one writable instance has one primary.
 
     With `promoted-max` above 1, Pacemaker promotes several replicas. Each accepts writes that the others don't have.
     Only Galera writes on several nodes.

@@ -33,7 +33,7 @@ def units_of(primitive: Primitive) -> tuple[str, ...]:
 def systemd_starts_no_managed_unit(evidence: Evidence) -> Found:
     """Only Pacemaker starts the services that it manages, not systemd.
 
-    If systemd starts the unit at boot, the service may run a second time beside the active one. Two servers then use
+    If systemd starts the unit at boot, the service may run a second time beside the active one. Two daemons then use
     the same file system or address, or DRBD comes up in the wrong role.
 
     Fix: Run `systemctl disable UNIT` on all nodes.
