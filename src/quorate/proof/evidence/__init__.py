@@ -6,6 +6,8 @@ pacemaker_options  its options, by version, and the values that it refuses
 kinds       resource agents that manage the same kind of resource
 conditions  evaluates the rules of defaults for some agents or operations
 cib         reads Pacemaker's configuration from a CIB
+cib_constraints  reads its constraints
+cib_elements     finds its elements, by section or by ID
 listings    turns the text of `crm configure show` or `pcs config` into a CIB
 history     reads recorded failures from the status section of a CIB
 corosync    reads corosync.conf; its options are in corosync_options

@@ -5,26 +5,23 @@ and listed in `unknown`.
 """
 
 import dataclasses
-import itertools
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 
 from lxml import etree
 
 from quorate.proof.evidence import listings
+from quorate.proof.evidence.cib_constraints import Constraints
+from quorate.proof.evidence.cib_elements import Elements
 from quorate.proof.evidence.conditions import Subject, holds
 from quorate.proof.evidence.documents import EvidenceError, Spot, Text
 from quorate.proof.evidence.pacemaker import (
-    FOREVER,
     REMOTE,
-    Colocation,
     Element,
     Holder,
     Level,
-    Location,
     Node,
     Operation,
-    Order,
     Pacemaker,
     Pair,
     Pairs,
@@ -93,25 +90,37 @@ def _with_nodes_spelt(primitive: Primitive, spelling: Mapping[str, str]) -> Prim
     return dataclasses.replace(primitive, parameters={**primitive.parameters, **changed})
 
 
-class _Reader:
+def _rename_properties(root: Element) -> None:
+    """Gives properties their old names, as older schedulers know no others.
+
+    If both names are set, the value of the new one counts. Releases before 3.0.2 ignore the new names.
+    """
+    pairs = root.findall("configuration/crm_config//nvpair")
+    release = next((version(pair.get("value")) for pair in pairs if pair.get("name") == "dc-version"), ())
+    if release and release < (3, 0, 2):
+        return
+    superseded = {_RENAMED.get(str(pair.get("name"))) for pair in pairs}
+    for pair in pairs:
+        name = str(pair.get("name"))
+        holder = pair.getparent()
+        if name in superseded and holder is not None:
+            holder.remove(pair)
+        elif name in _RENAMED:
+            pair.set("name", _RENAMED[name])
+
+
+class _Reader(Elements):
     def __init__(self, text: Text) -> None:
-        self.source = text.source
-        self.root, self.unknown = listings.read(text) or (_parsed(text), [])
-        self._rename_properties()
-        self.ids = {str(each.get("id")): each for each in self.root.iter(etree.Element) if each.get("id")}
-        self.templates = {str(each.get("id")): each for each in self.root.iterfind("configuration/resources/template")}
+        root, unknown = listings.read(text) or (_parsed(text), [])
+        _rename_properties(root)
+        super().__init__(root, text.source, unknown)
         self.primitives: dict[str, Primitive] = {}
         self.holders: dict[str, Holder] = {}
         self.containers: dict[str, Primitive] = {}
-        self.references: list[tuple[str, Spot]] = []
         self.is_old = is_converted(self.root.get("validate-with") or "")
         sets = self.root.findall("configuration/crm_config/cluster_property_set")
         self.properties = self._pairs(sets, first="cib-bootstrap-options")
         self.known_defaults: dict[Subject, Pairs] = {}
-        self.tags = {
-            str(tag.get("id")): tuple(str(ref.get("id")) for ref in tag.iterfind("obj_ref"))
-            for tag in self._all("tags")
-        }
 
     def read(self) -> Pacemaker:
         configuration = self.root.find("configuration")
@@ -122,12 +131,14 @@ class _Reader:
         for section in configuration:
             if section.tag not in _SECTIONS:
                 self.unknown.append(f"the section <{section.tag}> on line {section.sourceline}")
-        for child in self._all("resources"):
+        for child in self.section("resources"):
             self._resource(child, ())
-        locations, colocations, orders, tickets = self._constraints()
+        constraints = Constraints(self, [*self.primitives.values(), *self.holders.values()])
         nodes = self._nodes()
         spelling = {name.lower(): name for name in nodes}  # Pacemaker ignores case in node names
-        locations = [dataclasses.replace(each, node=spelling.get(each.node.lower(), each.node)) for each in locations]
+        locations = [
+            dataclasses.replace(each, node=spelling.get(each.node.lower(), each.node)) for each in constraints.locations
+        ]
         self.primitives = {id_: _with_nodes_spelt(each, spelling) for id_, each in self.primitives.items()}
         return Pacemaker(
             document=self.root,
@@ -141,13 +152,13 @@ class _Reader:
             primitives=self.primitives,
             holders=self.holders,
             locations=tuple(locations),
-            colocations=tuple(colocations),
-            orders=tuple(orders),
+            colocations=tuple(constraints.colocations),
+            orders=tuple(constraints.orders),
             levels=tuple(self._levels()),
-            tickets=tuple(tickets),
+            tickets=tuple(constraints.tickets),
             tags=self.tags,
             templates=frozenset(self.templates),
-            references=tuple(self.references),
+            references=tuple(constraints.references),
             unknown=tuple(self.unknown),
             containers=self.containers,
         )
@@ -174,73 +185,35 @@ class _Reader:
             found |= pairs
         return found
 
-    def _rename_properties(self) -> None:
-        """Gives properties their old names, as older schedulers know no others.
-
-        If both names are set, the value of the new one counts. Releases before 3.0.2 ignore the new names.
-        """
-        pairs = self.root.findall("configuration/crm_config//nvpair")
-        release = next((version(pair.get("value")) for pair in pairs if pair.get("name") == "dc-version"), ())
-        if release and release < (3, 0, 2):
-            return
-        superseded = {_RENAMED.get(str(pair.get("name"))) for pair in pairs}
-        for pair in pairs:
-            name = str(pair.get("name"))
-            holder = pair.getparent()
-            if name in superseded and holder is not None:
-                holder.remove(pair)
-            elif name in _RENAMED:
-                pair.set("name", _RENAMED[name])
-
-    def _all(self, section: str) -> Iterator[Element]:
-        for holder in self.root.iterfind(f"configuration/{section}"):
-            yield from holder.iterchildren(etree.Element)
-
-    def _spot(self, element: Element) -> Spot:
-        line = element.sourceline
-        return Spot(self.source, line if isinstance(line, int) else 0, str(element.get("id") or ""))
-
     def _pairs(self, sets: list[Element], first: str = "", subject: Subject | None = None) -> dict[str, Pair]:
         """Merges the sets that may apply. The one with the ID `first` has precedence, then the highest score.
 
         Of sets with the same score, the scheduler takes the last one, although its manual names the first.
         """
-        resolved = [self._resolved(each) for each in reversed(sets)]
+        resolved = [self.resolved(each) for each in reversed(sets)]
         resolved.sort(key=lambda each: (each.get("id") != first, -score(each.get("score"))))
         found: dict[str, Pair] = {}
         for each in resolved:
             rule = each.find("rule")
-            applies = rule is None or holds(self._resolved(rule), subject)
+            applies = rule is None or holds(self.resolved(rule), subject)
             if applies is False:
                 continue
             for written in (*each.iterfind("nvpair"), *each.iterfind("attributes/nvpair")):
-                pair = self._resolved(written)
+                pair = self.resolved(written)
                 name, text = written.get("name") or pair.get("name"), str(pair.get("value") or "")
                 if name and text.lower() != "#default" and (name not in found or (found[name].conditional and applies)):
-                    found[str(name)] = Pair(text, self._spot(pair), conditional=not applies)
+                    found[str(name)] = Pair(text, self.spot(pair), conditional=not applies)
         return found
-
-    def _resolved(self, element: Element) -> Element:
-        """The element that an `id-ref` refers to, or the element itself."""
-        reference = element.get("id-ref")
-        if reference is None:
-            return element
-        if reference not in self.ids:
-            self.unknown.append(
-                f"the id-ref `{reference}` on line {element.sourceline}, because no element has this ID"
-            )
-        found = self.ids.get(str(reference), element)
-        return found if found.tag == element.tag else element
 
     def _nodes(self) -> dict[str, Node]:
         found: dict[str, Node] = {}
-        for element in self._all("nodes"):
+        for element in self.section("nodes"):
             name = str(element.get("uname") or element.get("id") or "")
             kind = str(element.get("type") or "member")
             if kind == "remote" and self._is_created_by_resource(name):
                 kind = "bundle"  # other kinds follow below
             attributes = self._pairs(element.findall("instance_attributes"))
-            where = dataclasses.replace(self._spot(element), name=name)
+            where = dataclasses.replace(self.spot(element), name=name)
             found[name] = Node(name, "member" if kind == "normal" else kind, attributes, where)
         for state in self.root.iterfind("status/node_state"):
             name = str(state.get("uname") or "")
@@ -250,7 +223,7 @@ class _Reader:
                 and not self._is_created_by_resource(name)
                 and state.get("remote_node") != "true"
             ):
-                found[name] = Node(name, "member", {}, self._spot(state))
+                found[name] = Node(name, "member", {}, self.spot(state))
             live = self._pairs(state.findall("transient_attributes/instance_attributes"))
             if name in found and (states := {key: live[key] for key in _STATES if key in live}):
                 found[name] = dataclasses.replace(found[name], attributes={**found[name].attributes, **states})
@@ -318,7 +291,7 @@ class _Reader:
             meta=meta,
             within=within,
             promotable=has_roles or promoted not in ("", "0"),
-            spot=self._spot(element),
+            spot=self.spot(element),
             attributes=attributes,
             options=options,
         )
@@ -349,15 +322,15 @@ class _Reader:
             meta=meta,
             operations=tuple(operations.values()),
             within=within,
-            spot=self._spot(element),
+            spot=self.spot(element),
             options=self._options(meta, within, agent),
-            implied=self._implied(agent, self._spot(element)),
+            implied=self._implied(agent, self.spot(element)),
         )
 
     def _operations(self, element: Element, agent: str) -> Iterator[Operation]:
         """The written operations. Only Pacemaker 1 reads their options among their parameters."""
         for holder in element.iterfind("operations"):
-            for op in self._resolved(holder).iterfind("op"):
+            for op in self.resolved(holder).iterfind("op"):
                 parameters, meta = (
                     {name: pair.value for name, pair in self._pairs(op.findall(tag)).items()}
                     for tag in ("instance_attributes", "meta_attributes")
@@ -366,7 +339,7 @@ class _Reader:
                 inner = parameters | meta if self.is_old else meta
                 counting = {name: inner[name] for name in ("timeout", "on-fail") if name in inner} | own
                 yield dataclasses.replace(
-                    self._operation(agent, counting, self._spot(op)), options=parameters | meta | own
+                    self._operation(agent, counting, self.spot(op)), options=parameters | meta | own
                 )
 
     def _implied(self, agent: str, where: Spot) -> dict[str, Operation]:
@@ -387,146 +360,14 @@ class _Reader:
         )
 
     def _levels(self) -> Iterator[Level]:
-        for element in self._all("fencing-topology"):
+        for element in self.section("fencing-topology"):
             target = element.get("target") or element.get("target-pattern") or element.get("target-value") or ""
             devices, index = (str(element.get(name) or "") for name in ("devices", "index"))
             yield Level(
                 str(target),
                 tuple(devices.replace(",", " ").split()),
-                self._spot(element),
+                self.spot(element),
                 int(index) if index.isdecimal() else 1,
                 bool(element.get("target-pattern")),
                 str(element.get("target-attribute") or ""),
             )
-
-    def _constraints(
-        self,
-    ) -> tuple[list[Location], list[Colocation], list[Order], list[tuple[str, str, Spot]]]:
-        locations: list[Location] = []
-        colocations: list[Colocation] = []
-        orders: list[Order] = []
-        tickets: list[tuple[str, str, Spot]] = []
-        for element in self._all("constraints"):
-            for name in ("rsc", "with-rsc", "first", "then"):
-                if element.get(name):
-                    self.references.append((str(element.get(name)), self._spot(element)))
-            for ref in element.iterfind("resource_set/resource_ref"):
-                self.references.append((str(ref.get("id")), self._spot(element)))
-            match element.tag:
-                case "rsc_location":
-                    locations += self._location(element)
-                case "rsc_colocation":
-                    colocations += self._colocation(element)
-                case "rsc_order":
-                    orders += self._order(element)
-                case "rsc_ticket":
-                    ids = [*self._set_members(element)] or self._named([element.get("rsc")])
-                    tickets += [(str(element.get("ticket")), id_, self._spot(element)) for id_ in ids]
-                case _:
-                    self.unknown.append(f"the constraint <{element.tag}> on line {element.sourceline}")
-        return locations, colocations, orders, tickets
-
-    def _location(self, element: Element) -> Iterator[Location]:
-        resources = tuple(self._set_members(element)) or self._matching(element)
-        role = str(element.get("role") or "")
-        rules = [self._resolved(rule) for rule in element.iterfind("rule")]
-        where, id_ = self._spot(element), str(element.get("id") or "")
-        if not rules:
-            yield Location(
-                id_, resources, str(element.get("node") or ""), score(element.get("score")), role, False, where
-            )
-        for rule in rules:
-            # Only simple rules are evaluated, as fence-peer handlers and `crm resource ban` write them.
-            names = [each for each in rule.iter("expression") if each.get("attribute") == "#uname"]
-            names = names if all(each.get("operation") in ("eq", "ne") for each in names) else []
-            node = str(names[0].get("value") or "") if len(names) == 1 else ""
-            yield Location(
-                id_,
-                resources,
-                node,
-                score(rule.get("score")),
-                str(rule.get("role") or role),
-                True,
-                where,
-                negated=bool(node) and names[0].get("operation") == "ne",
-                conditional=not node or len(rule.findall(".//*")) > 1,
-            )
-
-    def _matching(self, element: Element) -> tuple[str, ...]:
-        if element.get("rsc"):
-            return tuple(self._named([element.get("rsc")]))
-        pattern = str(element.get("rsc-pattern") or "")
-        negated = pattern.startswith("!")
-        try:
-            expression = re.compile(pattern.removeprefix("!"))
-        except re.error:
-            self.unknown.append(f"the rsc-pattern on line {element.sourceline}")
-            return ()
-        every: list[Primitive | Holder] = [*self.primitives.values(), *self.holders.values()]
-        known = [each.id for each in every if not each.within]
-        return tuple(id_ for id_ in known if pattern and bool(expression.search(id_)) is not negated)
-
-    def _named(self, ids: Iterable[str | None]) -> list[str]:
-        """The IDs, with the members of each tag and the users of each template instead of these."""
-        found: list[str] = []
-        for id_ in (each or "" for each in ids):
-            primitives = self.root.iterfind("configuration/resources//primitive") if id_ in self.templates else ()
-            users = [str(each.get("id")) for each in primitives if each.get("template") == id_]
-            found += self.tags.get(id_) or users or [id_]
-        return found
-
-    def _sets(self, element: Element) -> list[tuple[Element, list[str]]]:
-        found = [self._resolved(each) for each in element.iterfind("resource_set")]
-        return [(each, self._named(ref.get("id") for ref in each.iterfind("resource_ref"))) for each in found]
-
-    def _set_members(self, element: Element) -> Iterator[str]:
-        for _, members in self._sets(element):
-            yield from members
-
-    def _colocation(self, element: Element) -> Iterator[Colocation]:
-        where, id_ = self._spot(element), str(element.get("id") or "")
-        worth = score(element.get("score"), default=0.0)
-        if element.get("rsc"):
-            roles = [str(element.get(name) or "") for name in ("rsc-role", "with-rsc-role")]
-            for rsc, other in itertools.product(*(self._named([element.get(name)]) for name in ("rsc", "with-rsc"))):
-                yield Colocation(id_, rsc, roles[0], other, roles[1], worth, where)
-            return
-        sets = self._sets(element)
-        for one, members in sets:
-            role, own = str(one.get("role") or ""), score(one.get("score"), worth)
-            pairs = itertools.combinations(members, 2) if own < 0 else itertools.pairwise(members)
-            for first, second in pairs if _is_sequential(one) else ():
-                yield Colocation(id_, second, role, first, role, own, where)
-        # The first of two sets depends on the second (Pacemaker Explained, "Colocating sets of resources").
-        for (one, members), (next_, others) in itertools.pairwise(sets):
-            roles = [str(each.get("role") or "") for each in (one, next_)]
-            for first in members[:1] if worth < 0 and _is_sequential(one) else members:
-                for second in others[-1:] if _is_sequential(next_) else others:
-                    yield Colocation(id_, first, roles[0], second, roles[1], worth, where)
-
-    def _order(self, element: Element) -> Iterator[Order]:
-        where, id_ = self._spot(element), str(element.get("id") or "")
-        kind = str(element.get("kind") or ("Optional" if score(element.get("score"), FOREVER) == 0 else "Mandatory"))
-        both_ways = is_true(element.get("symmetrical"), default=True)
-        if element.get("first"):
-            action = str(element.get("first-action") or "start")
-            then = str(element.get("then-action") or action)
-            requires_all = is_true(element.get("require-all"), default=True)
-            for first, later in itertools.product(*(self._named([element.get(name)]) for name in ("first", "then"))):
-                yield Order(id_, first, action, later, then, kind, where, requires_all, both_ways)
-            return
-        sets = self._sets(element)
-        for one, members in sets:
-            action, own = str(one.get("action") or "start"), str(one.get("kind") or kind)
-            for first, second in itertools.pairwise(members) if _is_sequential(one) else ():
-                yield Order(id_, first, action, second, action, own, where, symmetrical=both_ways)
-        for (one, members), (next_, others) in itertools.pairwise(sets):
-            before, after = str(one.get("action") or "start"), str(next_.get("action") or "start")
-            requires_all = is_true(one.get("require-all"), default=True)
-            for first in members[-1:] if _is_sequential(one) else members:
-                for second in others[:1] if _is_sequential(next_) else others:
-                    yield Order(id_, first, before, second, after, kind, where, requires_all, both_ways)
-
-
-def _is_sequential(resource_set: Element) -> bool:
-    return is_true(resource_set.get("sequential"), default=True)
