@@ -146,6 +146,7 @@ SPLIT = {
     "cluster.filling.defaults": "cluster.filling.bmc",
     "cluster.text.document": "cluster.text.syntax",
     "cluster.twins.twin": "cluster.twins.twin_bmcs",
+    "proof.lint.resources": "proof.lint.queries",
     "services.database": "services.database.mariadb",
 }
 """Modules that have given names to another one."""

@@ -31,7 +31,7 @@ from quorate.proof.lint.fence_devices import (
     uses_shared_disk,
 )
 from quorate.proof.lint.fencer import Fencer, Fencing
-from quorate.proof.lint.resources import PROMOTED, monitors
+from quorate.proof.lint.queries import PROMOTED, monitors
 from quorate.proof.lint.sbd_settings import MSGWAIT, watchdog_wait
 from quorate.proof.services import Service
 from quorate.services.blocks.links import DAMPENING, INTERVAL, PREFIX, SILENCE

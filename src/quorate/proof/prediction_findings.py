@@ -8,7 +8,7 @@ from quorate.proof.budget import Budget
 from quorate.proof.evidence import Evidence, Spot
 from quorate.proof.evidence.pacemaker import Colocation
 from quorate.proof.lint.history import blocking
-from quorate.proof.lint.resources import LEFT_FAILED
+from quorate.proof.lint.queries import LEFT_FAILED
 from quorate.proof.lint.rule import ERROR, WARNING, Hit, Rule, described
 from quorate.proof.lint.run import Finding
 from quorate.proof.scheduler import Effect, Prediction

@@ -8,7 +8,7 @@ from quorate.proof.evidence import Pacemaker
 from quorate.proof.evidence.kinds import ADDRESSES, FILESYSTEMS, WATCHES
 from quorate.proof.evidence.pacemaker import FOREVER, REMOTE, Colocation
 from quorate.proof.lint.addresses import floating
-from quorate.proof.lint.resources import PROMOTED
+from quorate.proof.lint.queries import PROMOTED
 from quorate.services import front
 
 

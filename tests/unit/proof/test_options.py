@@ -6,7 +6,7 @@ from quorate.proof import services
 from quorate.proof.check import failure_of, what_if
 from quorate.proof.evidence import Documents, Text, read
 from quorate.proof.lint.fence_devices import time_limit
-from quorate.proof.lint.resources import banned_from, monitors
+from quorate.proof.lint.queries import banned_from, monitors
 
 from .test_advice import DRBD, ON_DRBD, WEB, WITH_PRIMARY
 from .test_agents import primitives

@@ -11,6 +11,7 @@ fence_devices  what each fence device can do, and where
 fencer        whether and how a lost node is fenced, level by level
 sbd_settings  SBD's settings file
 agent_table   what common resource agents need
+queries       how a resource is monitored, and where it may run
 relations     what groups and constraints imply for two resources
 
 fencing       fence devices, their targets, delays and time-outs

@@ -7,7 +7,7 @@ from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.corosync import Member
 from quorate.proof.evidence.kinds import ADDRESSES
 from quorate.proof.evidence.pacemaker import Primitive, value
-from quorate.proof.lint.resources import monitors
+from quorate.proof.lint.queries import monitors
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_pacemaker
 
 Address = ipaddress.IPv4Address | ipaddress.IPv6Address

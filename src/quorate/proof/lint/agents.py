@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.pacemaker import FOREVER, Primitive, is_true, value
 from quorate.proof.lint.agent_table import ADDRESS, DLM, LOCK_MANAGERS, agent_of
+from quorate.proof.lint.queries import share_one_node
 from quorate.proof.lint.relations import Relations
-from quorate.proof.lint.resources import share_one_node
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker, property_spot
 
 

@@ -19,8 +19,8 @@ from quorate.proof.evidence.pacemaker import (
     value,
 )
 from quorate.proof.lint.agent_table import agent_of
+from quorate.proof.lint.queries import PROMOTED, locations, places, share_one_node
 from quorate.proof.lint.relations import Relations, has_one_primary
-from quorate.proof.lint.resources import PROMOTED, locations, places, share_one_node
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, on_pacemaker
 
 _EARLY = (*ADDRESSES, "ocf:heartbeat:SendArp")

@@ -8,7 +8,7 @@ from quorate.proof.evidence.kinds import daemon_of
 from quorate.proof.evidence.pacemaker import Primitive
 from quorate.proof.lint.addresses import floating
 from quorate.proof.lint.hosts import spot
-from quorate.proof.lint.resources import banned_from
+from quorate.proof.lint.queries import banned_from
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_hosts
 
 _SERVER = re.compile(r"(server|mysqld|mariadb|mariadbd|galera)(-[\d.]+)?")

@@ -10,7 +10,7 @@ from quorate.proof.evidence.kinds import FILESYSTEMS
 from quorate.proof.evidence.pacemaker import value
 from quorate.proof.lint.addresses import floating
 from quorate.proof.lint.hosts import same_everywhere
-from quorate.proof.lint.resources import banned_from
+from quorate.proof.lint.queries import banned_from
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_hosts
 
 FERNET = "/etc/keystone/fernet-keys/"

@@ -22,42 +22,20 @@ from quorate.proof.evidence.pacemaker import (
 from quorate.proof.lint.drbd import shares_disks
 from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.hosts import spot
+from quorate.proof.lint.queries import (
+    LEFT_FAILED,
+    PROMOTED,
+    banned_from,
+    monitors,
+    service_resources,
+)
 from quorate.proof.lint.relations import Relations, has_one_primary
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_hosts, on_pacemaker, property_spot
 
 ROLES = frozenset({"", "started", "stopped", "promoted", "unpromoted", "master", "slave"})
-PROMOTED = frozenset({"promoted", "master"})
 CURRENT_ROLES = {"master": "Promoted", "slave": "Unpromoted"}
-LEFT_FAILED = ("ignore", "nothing", "block")
-"""The values of `on-fail` with which Pacemaker doesn't recover a resource."""
 DROPPED_AGENTS = ("ocf:openstack:", "upstart:", "heartbeat:", "nagios:")
 """Agents that current releases no longer ship or run (Pacemaker 3.0's release notes; Debian for openstack)."""
-
-
-def service_resources(pacemaker: Pacemaker) -> Iterator[Primitive]:
-    """All resources except fence devices."""
-    return (each for each in pacemaker.primitives.values() if not each.is_fencing)
-
-
-def monitors(primitive: Primitive) -> list[Operation]:
-    """The recurring monitors of a resource that Pacemaker runs."""
-    recurring = [each for each in primitive.operations if each.name == "monitor" and each.interval]
-    return [each for each in recurring if each.enabled and each.has_role]
-
-
-def places(pacemaker: Pacemaker, id_: str, nodes: Collection[str]) -> set[str]:
-    """Those of the nodes on which location constraints let a resource run, in any role."""
-    return pacemaker.allowed((each for each in locations(pacemaker, id_) if each.role.lower() not in PROMOTED), nodes)
-
-
-def share_one_node(pacemaker: Pacemaker, *ids: str) -> bool:
-    """Whether location constraints leave only one node to all of these resources."""
-    return len({node for id_ in ids for node in places(pacemaker, id_, pacemaker.nodes)}) == 1
-
-
-def locations(pacemaker: Pacemaker, id_: str) -> list[Location]:
-    """The location constraints of a resource, of those in it, and of those around it."""
-    return [*dict.fromkeys(each for member in pacemaker.members_of(id_) for each in pacemaker.locations_of[member])]
 
 
 def _settings(pacemaker: Pacemaker, resources: Iterable[Primitive | Holder], name: str) -> Iterator[tuple[str, Pair]]:
@@ -533,21 +511,3 @@ def agents_are_installed(evidence: Evidence) -> Found:
             kind, _, agent = primitive.agent.partition(":")
             if kind == "ocf" and primitive.id not in never and agent not in host.agents and agent != "pacemaker:remote":
                 yield Hit(spot(host), f"{primitive.agent} isn't installed on {name}, but {primitive.id} needs it")
-
-
-def banned_from(pacemaker: Pacemaker, node: str) -> frozenset[str]:
-    """The primitives that never run on a node: banned by a constraint, or colocated with a banned resource."""
-    tops = {pacemaker.top(id_) for id_ in pacemaker.primitives}
-    never = {id_ for id_ in tops if not places(pacemaker, id_, [node])}
-    with_others = [each for each in pacemaker.colocations if each.score == FOREVER]
-    with_primaries = (each for each in with_others if each.other_role.lower() in PROMOTED)
-    never |= {
-        each.resource for each in with_primaries if not pacemaker.allowed(locations(pacemaker, each.other), [node])
-    }
-    while True:
-        never |= {each.id for each in pacemaker.primitives.values() if never & {each.id, *each.within}}
-        never |= {id_ for each in pacemaker.primitives.values() if each.id in never for id_ in each.within[-1:]}
-        further = {each.resource for each in with_others if each.other in never} - never
-        if not further:
-            return frozenset(never & pacemaker.primitives.keys())
-        never |= further

@@ -4,7 +4,7 @@ from quorate.proof.evidence import Evidence
 from quorate.proof.evidence.kinds import DRBD, UNITS, daemon_of, unit_of
 from quorate.proof.evidence.pacemaker import Primitive, value
 from quorate.proof.lint.hosts import spot
-from quorate.proof.lint.resources import service_resources
+from quorate.proof.lint.queries import service_resources
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, on_hosts
 
 PACKAGES = (

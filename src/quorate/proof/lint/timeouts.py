@@ -11,7 +11,7 @@ from quorate.proof.lint.fence_devices import (
     uses_shared_disk,
     watchdog_fencing_active,
 )
-from quorate.proof.lint.resources import service_resources
+from quorate.proof.lint.queries import service_resources
 from quorate.proof.lint.rule import ERROR, WARNING, Found, Hit, Missing, drbd_primitives, on_drbd, on_pacemaker
 from quorate.proof.lint.sbd_settings import MSGWAIT, watchdog_wait, watchdogs
 

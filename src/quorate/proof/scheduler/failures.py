@@ -23,8 +23,8 @@ from quorate.proof.evidence.pacemaker import Element, Operation, is_converted
 from quorate.proof.lint import external
 from quorate.proof.lint.fence_devices import fencing_enabled
 from quorate.proof.lint.fencer import Fencer
+from quorate.proof.lint.queries import PROMOTED, monitors
 from quorate.proof.lint.quorum import ignores_quorum
-from quorate.proof.lint.resources import PROMOTED, monitors
 from quorate.proof.scheduler import coordinator
 from quorate.proof.scheduler.blocked import Blocked
 from quorate.proof.scheduler.effects import Effects

@@ -11,7 +11,7 @@ from quorate.proof.evidence.history import attributes_of
 from quorate.proof.evidence.kinds import PINGS
 from quorate.proof.evidence.pacemaker import Element, is_true, value
 from quorate.proof.lint.fence_devices import watchdog_fencing_active
-from quorate.proof.lint.resources import PROMOTED, monitors
+from quorate.proof.lint.queries import PROMOTED, monitors
 from quorate.proof.scheduler.coordinator import elect
 from quorate.proof.scheduler.editing import MEMBER, node_state, remove, section
 from quorate.proof.scheduler.transition import enter

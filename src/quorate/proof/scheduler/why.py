@@ -12,8 +12,8 @@ from quorate.proof.evidence import Evidence, Pacemaker
 from quorate.proof.evidence.history import fail_counts, failures
 from quorate.proof.evidence.pacemaker import FOREVER, is_true, score, score_text
 from quorate.proof.lint.fence_devices import fencing_enabled
+from quorate.proof.lint.queries import PROMOTED
 from quorate.proof.lint.quorum import ignores_quorum
-from quorate.proof.lint.resources import PROMOTED
 from quorate.proof.scheduler.program import find
 from quorate.proof.scheduler.scores import Decision, Scores, has_recorded_state
 from quorate.proof.scheduler.transition import primitive_of
