@@ -5,8 +5,8 @@ from pathlib import Path
 from quorate.node import shipping
 from quorate.services.blocks import node_programs
 
-NO_PATCH = "def install():\n    pass\n"
-COLD = {"patches/warm_start": "def prepare(project):\n    pass\n"}
+NO_PATCH = '"""It has none."""'
+COLD = {"patches/savings/warm_start": "def prepare(project):\n    pass\n"}
 
 
 def write_modules(folder, name, replaced=None):

@@ -23,7 +23,7 @@ def command(part: Part, program: str, entry: Path, socket: str) -> list[str]:
     ini = str(files[f"/etc/quorate/uwsgi/{program}.ini"].content[0])
     ini = re.sub(r"^https?-socket = .*\n", "", ini, flags=re.MULTILINE)
     ini = re.sub(r"^wsgi-file = .*\n", f"wsgi-file = {entry}\n", ini, flags=re.MULTILINE)
-    ini = ini.replace(SHARED_MEMORY, str(Path(node.__file__).parent / "patches/shared_memory.py"))
+    ini = ini.replace(SHARED_MEMORY, str(Path(node.__file__).parent / "patches/savings/shared_memory.py"))
     file = entry.with_suffix(".ini")
     file.write_text(f"{ini}http-socket = {socket}\n")
     return ["/usr/bin/uwsgi-core", "--ini", str(file)]

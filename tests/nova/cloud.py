@@ -25,17 +25,17 @@ from nova import conf, context, objects, service, test
 from quorate.node.evacuation import nova as client
 from quorate.node.evacuation import recovery, stages
 from quorate.node.interrupted import in_nova, rounds
-from quorate.node.patches import (
-    apparmor,
+from quorate.node.patches.corrections import apparmor, paused_servers
+from quorate.node.patches.safety import (
     compute_record,
     evacuation_records,
     evacuation_target,
     failed_cells,
     fenced_nodes,
-    paused_servers,
     shared_disks,
     stale_calls,
 )
+from quorate.node.patches.targets import install
 from quorate.node.shared.cloud import VERSIONS, Rejected
 from quorate.node.shared.errors import Failed
 from quorate.node.shared.pings import Pings
@@ -51,17 +51,8 @@ TICK = 10
 
 sys.modules["libvirt"] = types.SimpleNamespace(libvirtError=OSError)
 with mock.patch("nova.virt.libvirt.driver.LibvirtDriver", Hypervisor):
-    shared_disks.install()
-    apparmor.install()
-for install in (
-    evacuation_records.guard_claims,
-    fenced_nodes.guard_evacuation,
-    fenced_nodes.bar_start,
-    apparmor.guard_migrations,
-):
-    install()
-for patch in (compute_record, evacuation_target, failed_cells, paused_servers, rounds):
-    patch.install()
+    install(shared_disks, apparmor)
+install(evacuation_records, fenced_nodes, compute_record, evacuation_target, failed_cells, paused_servers, rounds)
 
 
 class Apis:
@@ -300,7 +291,7 @@ class Cloud(test.TestCase):
             "oslo_messaging._drivers.impl_fake.FakeDriver.send": staticmethod(self.machines.send),
             "oslo_messaging.rpc.server.RPCServer.start": lambda server: self.machines.listen(server),
             "quorate.node.evacuation.recovery.sys": types.SimpleNamespace(stderr=io.StringIO()),
-            "quorate.node.patches.evacuation_target._start_helpers": lambda: None,  # they need sudo
+            "quorate.node.patches.safety.evacuation_target._start_helpers": lambda: None,  # they need sudo
             **{f"{each.__name__}.time": clock for each in (client, recovery, fenced_nodes, evacuation_target)},
         }
         for path, value in replaced.items():
@@ -313,7 +304,7 @@ class Cloud(test.TestCase):
         ):
             for name in names.split():
                 self.useFixture(fixtures.MockPatchObject(owner, name, step(getattr(owner, name))))
-        stale_calls.install()  # the harness has replaced the function that it wraps
+        install(stale_calls)  # the harness has replaced the function that it wraps
 
 
 def _now():

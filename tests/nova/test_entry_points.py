@@ -37,7 +37,7 @@ def main():
             report.SchedulerReportClient()
             print("has Placement")
 command.main = main
-runpy.run_module("quorate.node.patches.compute_node")
+runpy.run_module("quorate.node.patches.launchers.compute_node")
 """
 WORKERS = """
 from nova.db import migration
@@ -46,7 +46,7 @@ def parse_args(argv, parse=config.parse_args):
 config.parse_args = parse_args
 launcher = mock.Mock(launch_service=lambda server, workers: print(server.binary))
 with mock.patch("oslo_service.service.ProcessLauncher", return_value=launcher):
-    runpy.run_module("quorate.node.patches.compute_workers")
+    runpy.run_module("quorate.node.patches.launchers.compute_workers")
 """
 TOKEN = {"expires_at": "2100-01-01T00:00:00Z", "methods": ["password"]}
 VERSION = {"id": "v1.0", "min_version": "1.0", "max_version": "1.39", "status": "CURRENT"}

@@ -8,7 +8,7 @@ from nova.db.main import models
 from nova import context
 from quorate.node.evacuation import stages
 from quorate.node.evacuation.survey import survey
-from quorate.node.patches import evacuation_target
+from quorate.node.patches.safety import evacuation_target
 
 from . import cloud
 

@@ -14,7 +14,7 @@ from unittest import mock
 from nova.compute.power_state import RUNNING
 
 from quorate.errors import QuorateError
-from quorate.node.patches import failed_cells, stale_calls
+from quorate.node.patches.safety import failed_cells, stale_calls
 from quorate.node.shared.errors import Failed
 from quorate.operations import draining
 

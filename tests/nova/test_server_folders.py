@@ -5,11 +5,12 @@ from unittest import mock
 from nova.virt.libvirt.driver import LibvirtDriver
 
 from quorate.node.interrupted import copies
-from quorate.node.patches import server_folders
+from quorate.node.patches.safety import server_folders
+from quorate.node.patches.targets import install
 
 from . import cloud
 
-server_folders.install()
+install(server_folders)
 
 
 class Folders(cloud.Cloud):

@@ -9,7 +9,9 @@ from quorate.cli import reference
 from quorate.cluster.loading import load
 
 ROOT = Path(__file__).parents[2]
-OPENSTACK = re.compile(r"import_module\(f?\"(nova|neutron|keystone|glance|cinder|heat|placement|oslo_\w+|uwsgi)\b")
+OPENSTACK = re.compile(
+    r"(import_module|wraps|sets)\(\s*f?\"(nova|neutron|keystone|glance|cinder|heat|placement|octavia|oslo_\w+|uwsgi)\b"
+)
 UPDATE = "run `python -m tests.lab.ledger`"
 ONLY_CALLERS = {"network_caches", "attachments", "copies", "in_nova", "move_steps", "moves"}
 

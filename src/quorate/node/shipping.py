@@ -39,7 +39,7 @@ def source(name: str) -> str:
 @cache
 def modules() -> frozenset[str]:
     """The names of all modules that can run on a node."""
-    return frozenset(f"{file.parent.name}/{file.stem}" for file in FOLDER.glob("*/[a-z]*.py"))
+    return frozenset(str(file.relative_to(FOLDER).with_suffix("")) for file in FOLDER.glob("*/**/[a-z]*.py"))
 
 
 @cache
@@ -47,7 +47,8 @@ def needed(name: str) -> frozenset[str]:
     """A module and all that it imports, directly or not."""
     named = set()
     for origin, names in IMPORT.findall(source(name)):
-        named |= {origin.replace(".", "/"), *(f"{origin}/{each}" for each in re.findall(r"\w+", names))}
+        path = origin.replace(".", "/")
+        named |= {path, *(f"{path}/{each}" for each in re.findall(r"\w+", names))}
     return frozenset({name}).union(*map(needed, named & modules()))
 
 

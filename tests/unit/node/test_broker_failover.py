@@ -9,6 +9,7 @@ import pytest
 from tests import node_package
 
 from quorate.services import messaging
+from quorate.services.parts import File
 
 CLIENT = """
 import contextlib, sys, kombu
@@ -20,11 +21,13 @@ for _ in range(3):
 
 
 @pytest.mark.needs("/usr/lib/python3/dist-packages/kombu")
-@pytest.mark.parametrize("is_installed", [True, False])
-def test_the_next_broker_is_tried(is_installed: bool, tmp_path: Path) -> None:
-    folder = node_package.install(tmp_path, messaging.FAILOVER) if is_installed else tmp_path
+@pytest.mark.parametrize("module", ["patches/launchers/libraries", "patches/broker_failover", None])
+def test_the_next_broker_is_tried(module: str | None, tmp_path: Path) -> None:
+    """The second module is that of an earlier release's launcher."""
+    text = str(messaging.FAILOVER.content[0]).replace("patches/launchers/libraries", module or "")
+    folder = node_package.install(tmp_path, File(messaging.FAILOVER.path, (text,))) if module else tmp_path
     with socket.create_server(("127.0.0.1", 0)) as first, socket.create_server(("127.0.0.1", 0)) as second:
         ports = [str(each.getsockname()[1]) for each in (first, second)]
         subprocess.run(["/usr/bin/python3", "-c", CLIENT, *ports], env={"PYTHONPATH": str(folder)}, check=True)
         tried, _, _ = select.select([first, second], [], [], 0)
-        assert tried == ([first, second] if is_installed else [first])
+        assert tried == ([first, second] if module else [first])

@@ -53,11 +53,11 @@ def test_no_process_waits_for_the_log_of_another(tmp_path: Path) -> None:
         (tmp_path / f"nova/{module}.py").touch()
     write_modules(
         tmp_path,
-        "patches/compute_api",
-        COLD | dict.fromkeys(("patches/neutron_retries", "patches/failed_cells"), NO_PATCH),
+        "patches/launchers/compute_api",
+        COLD | dict.fromkeys(("patches/corrections/neutron_retries", "patches/safety/failed_cells"), NO_PATCH),
     )
     entry, port = tmp_path / "entry.py", free_port()
-    entry.write_text(node.source("patches/compute_api"))
+    entry.write_text(node.source("patches/launchers/compute_api"))
     services = "{database: , messaging: , identity: , image: , placement: , network: , compute: }"
     cluster = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {services}\n".encode(), "lab.yaml")
     assert cluster.services.compute

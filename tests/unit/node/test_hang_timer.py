@@ -5,6 +5,7 @@ import signal
 import subprocess
 
 import pytest
+from tests.node_package import write_modules
 
 from quorate import node
 
@@ -17,7 +18,7 @@ import os, sys, time
 from oslo_config import cfg
 from oslo_service import service
 
-sys.modules["__main__"].install.__defaults__ = (2,)
+sys.modules["__main__"].LIMIT = 2
 
 class Worker(service.Service):
     def start(self):
@@ -41,7 +42,8 @@ def main():
 @pytest.mark.parametrize(("launcher", "then"), [("ServiceLauncher", ""), ("ProcessLauncher", "worker started\n")])
 def test_a_worker_may_wait_but_not_hang(tmp_path, launcher, then):
     (tmp_path / "program.py").write_text(PROGRAM)
-    (tmp_path / "hang_timer.py").write_text(node.source("patches/hang_timer"))
+    (tmp_path / "hang_timer.py").write_text(node.source("patches/launchers/hang_timer"))
+    write_modules(tmp_path, "patches/launchers/hang_timer")
     command = ["/usr/bin/python3", tmp_path / "hang_timer.py", "program", "worker", launcher]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, start_new_session=True) as running:
         try:

@@ -39,9 +39,9 @@ def entry(monkeypatch: pytest.MonkeyPatch, glance: Glance) -> ModuleType:
     monkeypatch.setenv("QUORATE_IMAGE_STORE", MOUNTED)
     for name in ("glance", "glance.common", "glance.common.wsgi_app", "glance_store"):
         monkeypatch.setitem(sys.modules, name, glance)
-    monkeypatch.setitem(sys.modules, "uwsgi", SimpleNamespace())  # type: ignore[arg-type]
-    monkeypatch.delitem(sys.modules, "quorate.node.patches.image_api", raising=False)
-    return importlib.import_module("quorate.node.patches.image_api")
+    monkeypatch.setitem(sys.modules, "uwsgi", SimpleNamespace(chunked_read=print))  # type: ignore[arg-type]
+    monkeypatch.delitem(sys.modules, "quorate.node.patches.launchers.image_api", raising=False)
+    return importlib.import_module("quorate.node.patches.launchers.image_api")
 
 
 def ask(entry: ModuleType, **environ: str) -> tuple[str, bytes]:

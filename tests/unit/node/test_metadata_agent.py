@@ -4,7 +4,7 @@ import io
 
 import pytest
 
-from quorate.node.patches.metadata_agent import LARGEST, read_request
+from quorate.node.patches.launchers.metadata_agent import LARGEST, read_request
 
 
 def post(body, length=None):

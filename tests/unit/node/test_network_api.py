@@ -22,7 +22,7 @@ MODULES = {
     "neutron/server/__init__.py": "def boot_server(load):\n    return load()\n",
     "neutron/api/wsgi.py": "class WorkerService:\n    pass\n",
     "futurist/__init__.py": "",
-    "futurist/_thread.py": "class ThreadWorker:\n    pass\n",
+    "futurist/_thread.py": "class ThreadWorker:\n    MAX_IDLE_FOR = 1\n",
     "neutron/common/config.py": "import os\n"
     "def load_paste_app(name):\n    print('loaded', os.getpid())\n    return lambda environ, start: []\n",
 }
@@ -33,8 +33,8 @@ def test_the_program_is_loaded_once_and_each_process_connects(tmp_path: Path) ->
     for path, content in MODULES.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(content)
-    write_modules(tmp_path, "patches/network_api", COLD | {"patches/guest_resolvers": NO_PATCH})
-    (tmp_path / "entry.py").write_text(node.source("patches/network_api"))
+    write_modules(tmp_path, "patches/launchers/network_api", COLD | {"patches/corrections/guest_resolvers": NO_PATCH})
+    (tmp_path / "entry.py").write_text(node.source("patches/launchers/network_api"))
     services = "{database: , messaging: , identity: , network: }"
     cluster = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {services}\n".encode(), "lab.yaml")
     assert cluster.services.network

@@ -25,7 +25,7 @@ def test_the_plugins_are_loaded_once_for_all_workers(tmp_path: Path) -> None:
     for path, content in MODULES.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(content)
-    write_modules(tmp_path, "patches/network_workers", {"patches/guest_resolvers": NO_PATCH})
-    (tmp_path / "entry.py").write_text(node.source("patches/network_workers"))
+    write_modules(tmp_path, "patches/launchers/network_workers", {"patches/corrections/guest_resolvers": NO_PATCH})
+    (tmp_path / "entry.py").write_text(node.source("patches/launchers/network_workers"))
     done = subprocess.run([sys.executable, tmp_path / "entry.py"], capture_output=True, text=True, timeout=60)
     assert done.stdout.splitlines() == ["prepared for eventlet", "loaded", "extended", "started", "waited"], done.stderr

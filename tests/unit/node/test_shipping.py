@@ -24,7 +24,7 @@ def imports(name):
 def test_a_program_gets_all_that_it_imports(name):
     on_nodes = {*sys.stdlib_module_names, *(("sqlalchemy", "pymysql") if name.startswith("patches/") else ())}
     others = [each.split(".") for each in imports(name) if each.partition(".")[0] not in on_nodes]
-    assert {"/".join(words[2:4]) for words in others} <= shipping.needed(name)
+    assert all({"/".join(words[2:]), "/".join(words[2:-1])} & shipping.needed(name) for words in others), others
 
 
 def test_a_sent_program_ignores_the_installed_package_and_writes_nothing(tmp_path):
@@ -59,6 +59,20 @@ def test_only_the_launchers_of_changed_programs_change(change):
     before = launchers()
     change("galera/sql_socket", "NEW = 1\n")
     assert {file.path for file in launchers() - before} == {"galera/state", "galera/eviction"}
+
+
+RELEASED = """
+    balancer_agent balancer_api balancer_sync broker_failover compute_api compute_node compute_workers hang_timer
+    identity_api image_api libraries metadata_agent network_api network_workers shared_memory volume_backups
+"""
+"""What the launchers of earlier releases run, as `patches/NAME`."""
+
+
+def test_earlier_launchers_work_until_they_are_replaced(tmp_path):
+    program = "import sys, quorate\nfor name in sys.argv[1:]: print(quorate.code(f'patches/{name}').co_filename)"
+    argv = [sys.executable, "-BESs", "-c", program, *RELEASED.split()]
+    found = subprocess.check_output(argv, cwd=node_package.install(tmp_path), text=True)
+    assert [Path(each).stem for each in found.splitlines()] == RELEASED.split()
 
 
 def test_a_running_process_keeps_its_version(tmp_path, change):

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from quorate.node.patches.stale_calls import why_stale
+from quorate.node.patches.safety.stale_calls import why_stale
 
 
 def on(host, task=None, deleted=False):

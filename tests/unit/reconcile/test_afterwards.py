@@ -34,7 +34,7 @@ def after(*tables, knows_all=True, failing=""):
 
 def test_only_disconnected_compute_nodes_are_reset_and_only_after_ovn_has_its_content():
     assert after(NEUTRON)[0] == [
-        "ctl1 patches/ovn_sync",
+        "ctl1 patches/launchers/ovn_sync",
         "cmp1 connection-status",
         "cmp2 connection-status",
         "cmp2 systemctl",

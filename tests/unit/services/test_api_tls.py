@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 from tests.certificates import issue
+from tests.node_package import write_modules
 from tests.ports import free_port
 from tests.waiting import await_that
 
@@ -71,6 +72,7 @@ class Api:
         (folder / "glance/common").mkdir(parents=True)
         (folder / "glance/common/wsgi_app.py").write_text(GLANCE)
         (folder / "entry.py").write_text(entry)
+        write_modules(folder, "patches/targets")
         files = {file.path: file for file in part.files["ctl1"]}
         ini = str(files[f"/etc/quorate/uwsgi/{name}-api.ini"].content[0])
         self.port = free_port()
@@ -103,7 +105,7 @@ def glance(tmp_path: Path) -> Iterator[Api]:
     assert CLUSTER.services.image
     folder = tmp_path / "glance"
     part = image.blueprint(CLUSTER.services.image, CLUSTER)
-    with contextlib.closing(Api(folder, part, "image", node.source("patches/image_api"))) as api:
+    with contextlib.closing(Api(folder, part, "image", node.source("patches/launchers/image_api"))) as api:
         yield api
 
 

@@ -4,7 +4,7 @@ Invariant: a server of a move starts only while the other node is fenced, or has
 
 - A starting nova-compute resumes no server of an unfinished move (`hold`).
 - A node counts as busy with the server before it asks the other one. So at most one of them acts.
-- The record is revoked before the deciding look. From then on, queued calls are refused (`patches.stale_calls`).
+- The record is revoked before the deciding look. From then on, queued calls are refused (`patches.safety.stale_calls`).
 """
 
 import contextlib
@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 from quorate.node.evacuation import stages
 from quorate.node.interrupted import move_steps, outcome
 from quorate.node.interrupted.in_nova import errors, is_abandoned, last_change, log, now, objects, own_context
-from quorate.node.patches import shared_disks, stale_calls
-from quorate.node.patches.evacuation_records import stage_of
+from quorate.node.patches.safety import shared_disks, stale_calls
+from quorate.node.patches.safety.evacuation_records import stage_of
 
 LOOK_TIMEOUT, STEP_TIMEOUT = 10, 300
 """Seconds for the other node's answer."""

@@ -1,7 +1,6 @@
 """Lets nova-compute look for interrupted work: at its start, and then in rounds."""
 
 import contextlib
-import functools
 import itertools
 import time
 from collections.abc import Iterator
@@ -10,56 +9,71 @@ from typing import Any
 
 from quorate.node.interrupted import attachments, move_steps, moves, outcome, tasks
 from quorate.node.interrupted.in_nova import is_abandoned, last_change, log, now, objects, own_context
-from quorate.node.patches import stale_calls
+from quorate.node.patches.safety import stale_calls
+from quorate.node.patches.targets import adds, requires, wraps
 
 INTERVAL = 20
 """Seconds between two rounds. Each has two queries, which usually find nothing."""
 THOROUGH_EVERY = 15
 """So many rounds apart, one reads all servers of the node, and asks Cinder."""
+ANSWERS = adds(
+    "nova.compute.manager", "ComputeManager", quorate_look=moves.quorate_look, quorate_step=moves.quorate_step
+)
+CALLED = requires(
+    "nova.compute.manager",
+    "ComputeManager._delete_allocation_after_move(self, context, instance, migration)",
+    "ComputeManager._detach_volume(self, context, bdm, instance, ...)",
+    "ComputeManager._get_instance_block_device_info(self, context, instance, ...)",
+    "ComputeManager._get_power_state(self, instance)",
+    "ComputeManager._post_live_migration(self, ctxt, instance, ...)",
+    "ComputeManager._revert_allocation(self, context, instance, migration)",
+    "ComputeManager._set_instance_info(instance, flavor)",
+    "ComputeManager._set_instance_obj_error_state(self, instance, clean_task_state)",
+    "ComputeManager._update_bdm_for_swap_to_finish_resize(self, context, instance, confirm)",
+)
+"""The internal methods that this package calls."""
 
 
-def install() -> None:
-    """Call this before the manager is created."""
-    manager = import_module("nova.compute.manager").ComputeManager
-    create, initialise, start = manager.__init__, manager._init_instance, manager.post_start_hook
-    migrate = manager._do_live_migration
+@wraps("nova.compute.manager", "ComputeManager.__init__(self, ...)")
+def _init(create: Any, self: Any, *arguments: Any, **options: Any) -> None:
+    create(self, *arguments, **options)
+    self.quorate_started = now()
 
-    @functools.wraps(create)
-    def init(self: Any, *arguments: Any, **options: Any) -> None:
-        create(self, *arguments, **options)
-        self.quorate_started = now()
 
-    def init_instance(self: Any, context: Any, server: Any) -> None:
-        if not moves.hold(self, context, server):
-            if server.task_state in tasks.SNAPSHOTS:
-                tasks.drop_snapshot(self.image_api, own_context(), server)
-            elif _is_idle(server):
-                with _logged():
-                    attachments.before_resume(self, own_context(), server)
-            initialise(self, context, server)
+@wraps("nova.compute.manager", "ComputeManager._init_instance(self, context, instance)")
+def _init_instance(initialise: Any, self: Any, context: Any, server: Any) -> None:
+    if not moves.hold(self, context, server):
+        if server.task_state in tasks.SNAPSHOTS:
+            tasks.drop_snapshot(self.image_api, own_context(), server)
+        elif _is_idle(server):
+            with _logged():
+                attachments.before_resume(self, own_context(), server)
+        initialise(self, context, server)
 
-    def post_start_hook(self: Any) -> None:
-        start(self)
-        if import_module("nova.conf").CONF.periodic_enable:
-            import_module("nova.utils").spawn(_repeat, self)
 
-    def do_live_migration(self: Any, context: Any, target: str, server: Any, *arguments: Any) -> None:
-        with stale_calls.busy(self, server.uuid):
-            migrate(self, context, target, server, *arguments)
+@wraps("nova.compute.manager", "ComputeManager.post_start_hook(self)")
+def _post_start_hook(start: Any, self: Any) -> None:
+    start(self)
+    if import_module("nova.conf").CONF.periodic_enable:
+        import_module("nova.utils").spawn(_repeat, self)
 
-    def end_live_migration(self: Any, context: Any, server: Any, *arguments: Any, **options: Any) -> None:
-        """After the handover, Nova would answer any error with the state ERROR, and leave the rest undone."""
-        try:
-            self._post_live_migration(context, server, *arguments, **options)
-        except Exception:
-            log().exception("The end of a live migration was interrupted", instance=server)
-            with _logged():  # without this, the move counts as interrupted only after a while
-                for record in moves.records(own_context(), instance_uuid=server.uuid, status=[*outcome.TRANSFERRING]):
-                    moves.revoke(record)
 
-    manager.__init__, manager._init_instance, manager.post_start_hook = init, init_instance, post_start_hook
-    manager._do_live_migration, manager._post_live_migration_update_host = do_live_migration, end_live_migration
-    manager.quorate_look, manager.quorate_step = moves.quorate_look, moves.quorate_step
+@wraps("nova.compute.manager", "ComputeManager._do_live_migration(self, context, dest, instance, ...)")
+def _do_live_migration(migrate: Any, self: Any, context: Any, target: str, server: Any, *arguments: Any) -> None:
+    with stale_calls.busy(self, server.uuid):
+        migrate(self, context, target, server, *arguments)
+
+
+@wraps("nova.compute.manager", "ComputeManager._post_live_migration_update_host(self, ctxt, instance, ...)")
+def _end_live_migration(_original: Any, self: Any, context: Any, server: Any, *arguments: Any, **options: Any) -> None:
+    """After the handover, Nova would answer any error with the state ERROR, and leave the rest undone."""
+    try:
+        self._post_live_migration(context, server, *arguments, **options)
+    except Exception:
+        log().exception("The end of a live migration was interrupted", instance=server)
+        with _logged():  # without this, the move counts as interrupted only after a while
+            for record in moves.records(own_context(), instance_uuid=server.uuid, status=[*outcome.TRANSFERRING]):
+                moves.revoke(record)
 
 
 def look(manager: Any, context: Any, *, is_thorough: bool) -> None:

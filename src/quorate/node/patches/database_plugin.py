@@ -16,7 +16,7 @@ import time
 import pymysql
 from sqlalchemy import event
 
-from quorate.node.patches import transactions
+from quorate.node.patches.corrections import transactions
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
@@ -53,6 +53,7 @@ class Plugin:
 
     def engine_created(self, engine: Any) -> None:
         """Replaces the function that connects."""
+        transactions.BASE.install()
         event.listen(engine, "do_connect", connect)
 
 

@@ -42,7 +42,9 @@ def clients(store: Store, on: tuple[str, ...], cluster: Cluster) -> Part:
     return Part(
         packages=dict.fromkeys(on, (*packages, *external_stores.CLIENTS.get(store.kind, ()))),
         units=dict.fromkeys(on, (*units, *(external_stores.PORT_MAPPER if store.kind == "nfs" else ()))),
-        files=dict.fromkeys(on, (launcher(ENTRY, "patches/volume_backups", restarts=(PROGRAM.unit,)), *of_ceph)),
+        files=dict.fromkeys(
+            on, (launcher(ENTRY, "patches/launchers/volume_backups", restarts=(PROGRAM.unit,)), *of_ceph)
+        ),
     )
 
 

@@ -4,7 +4,8 @@ Each version has a folder of its own. One file, `SWITCH`, names the current one,
 folder is complete. A process reads it once, so it never mixes two versions. Earlier folders stay: a running service may
 still import from one.
 
-Launchers are written after the switch. So a module that a released launcher runs must keep its name.
+Launchers are written after the switch. So the switch must find each module by the name that a released launcher
+has for it.
 """
 
 from functools import cache
@@ -22,12 +23,16 @@ VERSIONS = "/usr/lib/quorate/versions"
 def package() -> tuple[File, ...]:
     """The files of this version, and last `SWITCH`."""
     folder = f"{VERSIONS}/{shipping.version(shipping.modules())}"
+    grouped = sorted(name for name in shipping.modules() if name.startswith("patches/") and name.count("/") == 2)
+    moved = {f"patches/{name.rpartition('/')[2]}": name for name in grouped}
     switch = f"""\
 __path__ = ["{folder}/quorate"]
+MOVED = {moved}
 
 
 def code(name):
     # As `python3 -m`, with saved byte code, but without the slow import of `runpy`.
+    name = MOVED.get(name, name)
     return type(__loader__)(name, f"{{__path__[0]}}/node/{{name}}.py").get_code(name)
 """
     files = (File(f"{folder}/{path}", (text,)) for path, text in shipping.package(shipping.modules()).items())

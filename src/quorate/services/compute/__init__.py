@@ -76,8 +76,8 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
         settings=settings(cluster),
         programs=(*apis, workers, console.PROXY),
         files=(
-            launcher(ENTRY, "patches/compute_api", restarts=tuple(api.unit for api in apis)),
-            launcher(WORKERS, "patches/compute_workers", restarts=(workers.unit, apis[0].unit)),
+            launcher(ENTRY, "patches/launchers/compute_api", restarts=tuple(api.unit for api in apis)),
+            launcher(WORKERS, "patches/launchers/compute_workers", restarts=(workers.unit, apis[0].unit)),
         ),
         databases=("api_database", "database"),
         messaging=True,

@@ -111,13 +111,13 @@ def _files(host: str, own: tuple[File, ...], cluster: Cluster) -> tuple[File, ..
         *console.qemu_files(LIBVIRT),
         *own,
         messaging.FAILOVER,
-        launcher(PROGRAM, "patches/compute_node", restarts=(COMPUTE,)),
+        launcher(PROGRAM, "patches/launchers/compute_node", restarts=(COMPUTE,)),
         File(
             f"/etc/systemd/system/{COMPUTE}",
             (COMPUTE_UNIT.format(config=config(host, cluster)) + (WITH_RECOVERY if cluster.evacuation else ""),),
             restarts=(COMPUTE,),
         ),
-        launcher(METADATA_PROGRAM, "patches/metadata_agent", restarts=(METADATA,)),
+        launcher(METADATA_PROGRAM, "patches/launchers/metadata_agent", restarts=(METADATA,)),
         File(METADATA_CONFIG, openstack.config(metadata_settings(cluster, folder)), mode=0o600, restarts=(METADATA,)),
         File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT.format(folder=folder),), restarts=(METADATA,)),
     )
@@ -156,7 +156,7 @@ def settings(host: str, cluster: Cluster) -> Settings:
         | _nfs(cluster)
         | (ceph.of_libvirt(cluster) if "servers" in cluster.ceph_uses else {}),
         **key_manager.client(cluster),
-        # The folder of a server that has left would block its live migration to this node (`patches.server_folders`).
+        # The folder of a server that has left would block its live migration to this node (`server_folders`).
         "workarounds": {"ensure_libvirt_rbd_instance_dir_cleanup": Default("true")},
         "vnc": console.settings(host, cluster),
         **{section: shared[section] for section in SHARED},

@@ -124,7 +124,7 @@ def _service(identity: Api, cluster: Cluster) -> Service:
             "oslo_messaging_notifications": {"driver": "noop"},
         },
         programs=(Program("api", UNIT, "keystone", wsgi=ENTRY, port=PORT),),
-        files=(launcher(ENTRY, "patches/identity_api", restarts=(UNIT,)),),
+        files=(launcher(ENTRY, "patches/launchers/identity_api", restarts=(UNIT,)),),
         schemas=(openstack.schema(NAME, "keystone", identity.on, migrate, "keystone", revisions),),
         keys=(
             KeyRepository(TOKEN_KEYS, TOKENS, "keystone:keystone", identity.on, MAX_KEYS, lifetime),

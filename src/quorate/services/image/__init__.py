@@ -2,8 +2,8 @@
 
 With the store `drbd` the images are on a volume of their own, and Glance is active on the node that has it mounted.
 Glance runs on both hosts all the time. A takeover moves the file system and starts no Python program
-(`quorate.node.patches.image_api`). HAProxy finds the active node by its health checks. If Glance can't run on the
-active node, the volume moves to the other one.
+(`quorate.node.patches.launchers.image_api`). HAProxy finds the active node by its health checks. If Glance can't run
+on the active node, the volume moves to the other one.
 
 Glance reports an image as stored after writing it, without a flush (glance_store's file system driver has no fsync). So
 the volume is mounted with `sync`: each write is on both disks before it returns.
@@ -208,7 +208,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
         packages=(*client, *(mariadb.IMAGE_BACKUP_PACKAGES if saved else ())),
         files=(
             File(PASTE, (PIPELINE,), restarts=(api.unit,)),
-            launcher(ENTRY, "patches/image_api", restarts=(api.unit,)),
+            launcher(ENTRY, "patches/launchers/image_api", restarts=(api.unit,)),
             *(ceph.files("images", "glance", (api.unit,), cluster) if "images" in cluster.ceph_uses else ()),
         ),
         schemas=(

@@ -39,9 +39,9 @@ def blueprint(balancer: Api, cluster: Cluster) -> Part:
         programs=(api, agent),
         packages=("python3-ovn-octavia-provider",),
         files=(
-            launcher(ENTRY, "patches/balancer_api", restarts=(api.unit,)),
-            launcher(AGENT, "patches/balancer_agent", restarts=(agent.unit, api.unit)),
-            launcher(SYNC, "patches/balancer_sync"),
+            launcher(ENTRY, "patches/launchers/balancer_api", restarts=(api.unit,)),
+            launcher(AGENT, "patches/launchers/balancer_agent", restarts=(agent.unit, api.unit)),
+            launcher(SYNC, "patches/launchers/balancer_sync"),
             File(CERTIFICATE, (Secret(ovn.SECRET),), 0o640, (api.unit,), group="octavia"),
         ),
         schemas=(openstack.schema(NAME, "octavia", balancer.on, migrate, "octavia", revisions),),

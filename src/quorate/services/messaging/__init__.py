@@ -121,7 +121,7 @@ def transport(cluster: Cluster) -> tuple[str | Secret, ...]:
     return (*url, f"/\n{TRANSPORT}")
 
 
-FAILOVER = launcher(f"{node_programs.FOLDER}/sitecustomize.py", "patches/libraries")
+FAILOVER = launcher(f"{node_programs.FOLDER}/sitecustomize.py", "patches/launchers/libraries")
 """For all clients of the brokers, with its folder in PYTHONPATH. They load it at their next start."""
 
 TRANSPORT = f"""

@@ -59,8 +59,8 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         programs=(api, workers),
         packages=("neutron-common",),
         files=(
-            launcher(ENTRY, "patches/network_api", restarts=(api.unit,)),
-            launcher(WORKERS, "patches/network_workers", restarts=(workers.unit, api.unit)),
+            launcher(ENTRY, "patches/launchers/network_api", restarts=(api.unit,)),
+            launcher(WORKERS, "patches/launchers/network_workers", restarts=(workers.unit, api.unit)),
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "neutron", network.on, migrate, "neutron", revisions),),

@@ -33,7 +33,7 @@ def tasks(restored: Restored) -> Iterator[Task]:
 
 def synchronise_ovn() -> Task:
     """Makes OVN's database equal to Neutron's."""
-    return Task("Synchronise OVN", (_as_neutron("patches/ovn_sync", "--ovn-neutron_sync_mode", "repair"),))
+    return Task("Synchronise OVN", (_as_neutron("patches/launchers/ovn_sync", "--ovn-neutron_sync_mode", "repair"),))
 
 
 def _as_neutron(program: str, *options: str, text: str = "") -> Command:

@@ -175,10 +175,10 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
         *(before_stop(resource, "drain.sh", str(program.port), notice) if program.wsgi and not is_worker else ()),
         *database_plugin.FILES,
         *((messaging.FAILOVER,) if service.messaging else ()),
-        *((launcher(HANG_TIMER, "patches/hang_timer"),) if is_worker else ()),
+        *((launcher(HANG_TIMER, "patches/launchers/hang_timer"),) if is_worker else ()),
         File(CA, (Secret("tls-ca"),)),
     )
-    shared = launcher(SHARED_MEMORY, "patches/shared_memory")
+    shared = launcher(SHARED_MEMORY, "patches/savings/shared_memory")
     own = {
         host: (File(ini, (uwsgi(service, program, host, cluster),), restarts=restarts), shared)
         for host in on

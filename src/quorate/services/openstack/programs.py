@@ -42,9 +42,9 @@ more cores. More requests would need more connections to the database."""
 FOURTH_PROCESSOR = "/sys/devices/system/cpu/cpu3"
 """A small host doesn't have it."""
 SHARED_MEMORY = "/usr/lib/quorate/shared_memory.py"
-"""The path of `quorate.node.patches.shared_memory`."""
+"""The path of `quorate.node.patches.savings.shared_memory`."""
 HANG_TIMER = "/usr/lib/quorate/hang_timer.py"
-"""The path of `quorate.node.patches.hang_timer`."""
+"""The path of `quorate.node.patches.launchers.hang_timer`."""
 THREADS = 16
 """Threads per process. A thread waits for SQL most of the time."""
 RESERVED_THREADS = 2

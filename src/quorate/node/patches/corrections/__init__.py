@@ -1,0 +1,15 @@
+"""Corrections of upstream bugs, and of gaps in the handling of failures. No service runs without them.
+
+broker_failover     lets OpenStack's services leave a broker whose host is off
+tls_errors          keeps the failure of one TLS connection away from the others
+transactions        continues a transaction after a failover of the database
+neutron_retries     lets Nova repeat requests that Neutron answers with 503
+lost_builds         gives servers whose creation was interrupted the state ERROR
+snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph
+compute_identity    gives a reinstalled compute node its UUID back
+apparmor            keeps live migrations away from nodes that lack the source's AppArmor
+paused_servers      starts an active server after a boot, even if its QEMU was paused
+crashed_servers     restarts a server whose QEMU has crashed
+guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver
+dead_consoles       refuses consoles and diagnostics of a dead compute node at once
+"""

@@ -1,0 +1,31 @@
+#!/usr/bin/python3
+"""Neutron's work without clients: periodic checks, and the worker that keeps OVN's databases equal to Neutron's.
+
+Neutron has a program for each of the two. Both load the whole plugin, which takes 150 MB and several seconds of
+processor time. Here it is loaded once, and each worker is a process that is made of it.
+"""
+
+import gc
+from importlib import import_module
+
+from quorate.node.patches.corrections import guest_resolvers
+from quorate.node.patches.targets import install
+
+programs = import_module("neutron.cmd.eventlet.server")
+"""Also prepares Python's standard library for eventlet, which must happen before anything else is loaded."""
+manager = import_module("neutron.manager")
+service = import_module("neutron.service")
+extensions = import_module("neutron.api.extensions")
+attributes = import_module("neutron_lib.api.attributes")
+
+
+def work() -> None:
+    """Loads the plugins, and runs their workers until a signal ends them."""
+    manager.init()
+    extensions.PluginAwareExtensionManager.get_instance().extend_resources("2.0", attributes.RESOURCES)
+    gc.freeze()  # otherwise the first garbage collection in a process would copy the program (`shared_memory`)
+    service.start_plugins_workers().wait()
+
+
+install(guest_resolvers)
+programs.server.boot_server(work)

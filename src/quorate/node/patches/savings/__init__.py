@@ -1,0 +1,8 @@
+"""Patches that only save time or memory. A service runs without one whose target has changed.
+
+entry_points     lets stevedore list the installed plugins in one pass
+warm_start       lets an API parse its policy and compile its routes once
+shared_memory    lets the processes of an API share the memory of the loaded program
+known_passwords  lets Keystone skip bcrypt for a long password that has matched before
+idle_threads     lets idle threads of Neutron's API wake less often
+"""
