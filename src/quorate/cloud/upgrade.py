@@ -111,15 +111,20 @@ async def _without_backup(hosts: Hosts, names: Sequence[str]) -> list[str]:
 
 
 async def carry_out(site: Site, plan: Plan, shown: Progress) -> Stuck:
-    """Returns the hosts that it had to leave out."""
+    """Returns the hosts that it had to leave out. Before it drains the first one, it checks the packages of all."""
     due, left_out = plan.due, {}
     async with site.hosts() as hosts:
 
         async def download(name: str) -> None:
             await updates.download(await hosts.host(name))
 
-        with shown.phase("Download the packages"):
+        async def check(name: str) -> None:
+            host = await hosts.host(name)
+            await updates.check_patches(host, await updates.available(host), say, "No package was changed.")
+
+        with shown.phase("Download the packages") as say:
             await in_turns(hosts, [each.name for each in due if not each.has_begun], download)
+            await in_turns(hosts, [each.name for each in due], check)
         for each in due:
             with shown.phase(f"Upgrade {each.name}") as say, hosts.briefly(each.name):
                 if stuck := await upgrading.upgrade(site, hosts, each.name, say, plan.terms):

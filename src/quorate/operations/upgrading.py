@@ -36,6 +36,7 @@ DETACHED = ("setsid", "--wait", "sh", "-c", f'exec "$@" </dev/null >>{LOG} 2>&1'
 SPACE = 1 << 30
 """Free bytes that the installation needs."""
 BOOT_TIMEOUT, RESTART_TIMEOUT = 1800.0, 600.0
+STAYS_OUT = "This host stays out of service. No further one was changed."
 
 
 @dataclass(frozen=True)
@@ -146,6 +147,7 @@ async def _install(host: Host, design: HostDesign, say: Say) -> None:
     found = await updates.available(host)  # apt's timer may have changed the lists
     if blocker := next(found.blockers(), None):
         raise HostError(blocker, where=host.name, todo="Then run `quorate upgrade` again.")
+    await updates.check_patches(host, found, say, STAYS_OUT)
     if found.need_reboot:
         await marks.make(host, REBOOT + await _boot(host))
     say(f"installing packages: {len(found.versions)}")
@@ -165,7 +167,7 @@ async def _install(host: Host, design: HostDesign, say: Say) -> None:
         raise HostError(
             "\n    ".join(["the installation has failed:", *lines]),
             where=host.name,
-            means="This host stays out of service. No further one was changed.",
+            means=STAYS_OUT,
             todo=f"{LOG} there has apt's output. Solve the problem, and run `quorate upgrade` again.",
         ) from None
 
