@@ -14,7 +14,7 @@ from types import CodeType, ModuleType
 _REGROUPED = {
     ("cli", "cli.backups"): "backup backup_extract backup_site restore",
     ("cli", "cli.changing"): "clean converge effects keys plan_output recover routine upgrade",
-    ("cli", "cli.checking"): "check check_output check_topology check_why explain",
+    ("cli", "cli.checking"): "check check_input check_output check_topology check_why explain",
     ("cli", "cli.files"): "cluster discover examples",
     ("cli", "cli.testing"): "demo drill drill_sequences drill_table lab report verify",
     ("cli", "cli.watching"): "audit logs monitoring status",
@@ -56,6 +56,19 @@ _REGROUPED = {
     ("node", "node.shared"): "files owner",
     ("node", "node.tasks"): "catalogue compute_services environment keys network_caches own_files",
     ("node", "node.units"): "find_peer firewall ovn_database watchdog",
+    ("node.patches", "node.patches.corrections"): (
+        "apparmor broker_failover compute_identity crashed_servers guest_resolvers lost_builds neutron_retries "
+        "paused_servers snapshot_locations tls_errors transactions"
+    ),
+    ("node.patches", "node.patches.launchers"): (
+        "balancer_agent balancer_api balancer_sync compute_api compute_node compute_workers hang_timer identity_api "
+        "image_api libraries metadata_agent network_api network_workers ovn_sync volume_backups"
+    ),
+    ("node.patches", "node.patches.safety"): (
+        "compute_record evacuation_records evacuation_target failed_cells fenced_nodes server_folders shared_disks "
+        "stale_calls"
+    ),
+    ("node.patches", "node.patches.savings"): ("entry_points known_passwords shared_memory warm_start"),
     ("proof", "proof.dependencies"): (
         "cutsets damage downtime faulttree fixes hardware picture topology topology_rules tree why"
     ),
@@ -81,7 +94,6 @@ MOVED = {
     "cli.backup_settings": "backup.site_settings",
     "cli.backup_target": "backup.opening",
     "cli.backup_warnings": "backup.warnings",
-    "cli.check_input": "cloud.check_input",
     "cli.checking.check_input": "cloud.check_input",
     "cli.drill_backups": "drill.tools.backups",
     "cli.drill_options": "drill.run.ordering",
@@ -127,6 +139,7 @@ MOVED = {
     "node.inspect_disks": "node.inspection.disks",
     "node.inspect_files": "node.inspection.files",
     "node.inspect_sql": "node.inspection.sql",
+    "node.patches.import_hook": "node.patches.targets",
     "proof.cards": "proof.dependencies.adapters",
     "proof.course": "proof.scheduler.steps",
     "proof.examination": "proof.check",
@@ -134,7 +147,7 @@ MOVED = {
     "proof.outside": "proof.lint.external",
     "services.plain_servers": "services.front.plain_servers",
 }
-"""Modules with a new path."""
+"""Modules with a new path. That may be an old one again."""
 SPLIT = {
     "drill.judgement.replicas": "operations.switching",
     "cli.backups.backup_site": "backup.site",
@@ -172,7 +185,7 @@ RENAMED = {
     "node.galera.state.CLIENT_PATIENCE": "REQUEST_TIMEOUT",
     "node.galera.state.PATIENCE": "ANSWER_TIMEOUT",
     "node.patches.database_plugin.PATIENCE": "RETRY_FOR",
-    "node.patches.image_api.PATIENCE": "UPLOAD_STALL_TIMEOUT",
+    "node.patches.launchers.image_api.PATIENCE": "UPLOAD_STALL_TIMEOUT",
     "openstack_api.client.PATIENCE": "STALL_TIMEOUT",
     "operations.to_galera.PATIENCE": "STALL_TIMEOUT",
     "proof.budget.Part": "Stage",
@@ -232,4 +245,5 @@ class Finder(MetaPathFinder, InspectLoader):
 
 def _new_name(fullname: str) -> str:
     package, _, old = fullname.partition(".")
-    return f"{package}.{MOVED[old]}" if package == "quorate" and old in MOVED else ""
+    new = f"{package}.{MOVED[old]}" if package == "quorate" and old in MOVED else ""
+    return new and (_new_name(new) or new)

@@ -26,7 +26,7 @@ WITH_VOLUME = 10
 """Every tenth server gets a new volume."""
 LIMIT = 2100.0
 """Seconds until all are built, and again until all are deleted. Longer than the limits of
-`node.patches.lost_builds`."""
+`node.patches.corrections.lost_builds`."""
 RELEASE_LIMIT = 300.0
 LOOK_EVERY = 10.0
 FINAL = ("ACTIVE", "ERROR")

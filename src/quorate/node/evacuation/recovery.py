@@ -3,9 +3,9 @@
 Invariant: a server is evacuated only while none of its node's servers runs.
 
 - `stages.STOPPED` begins when a fence device has confirmed "off".
-- If the node gets power again, nova-compute waits, so it resumes no server (`patches.fenced_nodes`).
+- If the node gets power again, nova-compute waits, so it resumes no server (`patches.safety.fenced_nodes`).
 - That wait ends when no evacuation is under way. Nova's API accepts no further one then.
-- An evacuation is repeated only if the last one can start nothing any more (`patches.evacuation_records`).
+- An evacuation is repeated only if the last one can start nothing any more (`patches.safety.evacuation_records`).
 
 The stage and the evacuations are in Nova's database. So another controller can continue at any point, and one without
 the database fences nothing.

@@ -28,6 +28,6 @@ OVERDUE = 12
 ACCOUNT = ("nova", "service")
 """The user and the project that request automatic evacuations."""
 SHARED_DISKS = "CUSTOM_QUORATE_SHARED_DISKS"
-"""The trait of a node whose servers have no local disk (`patches.shared_disks`)."""
+"""The trait of a node whose servers have no local disk (`patches.safety.shared_disks`)."""
 APPARMOR = "CUSTOM_QUORATE_APPARMOR"
-"""The trait of a node whose libvirt confines its servers (`patches.apparmor`)."""
+"""The trait of a node whose libvirt confines its servers (`patches.corrections.apparmor`)."""
