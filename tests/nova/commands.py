@@ -62,7 +62,7 @@ def maintain(cloud, name, terms=draining.USUAL):
             raise HostError("the operator has given up")
         pauses.append(cloud.run_for(10))
 
-    with mock.patch.object(draining, "pause", pause):
+    with mock.patch("quorate.hosts.waiting.asyncio", SimpleNamespace(sleep=pause)):
         finished(finished(hypervisor(cloud, name, terms).drain()).do(lambda _: None))
 
 
