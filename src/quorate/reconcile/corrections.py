@@ -1,6 +1,6 @@
 """Changes of the restored data, so that the services do no harm to the servers that exist. Pure.
 
-They are made in the second server, before the exchange. So no service ever sees the data without them.
+They are made in the temporary MariaDB, before the exchange. So no service ever sees the data without them.
 """
 
 from collections.abc import Container, Iterator
