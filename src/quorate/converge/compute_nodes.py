@@ -43,7 +43,7 @@ from quorate.steps.host.files import in_transfers, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
 from quorate.steps.obstacle import Obstructed
-from quorate.steps.step import Change, Phase, Planned, Step, View
+from quorate.steps.step import Change, ClusterStep, Phase, Planned, Step, View
 from quorate.steps.storage import volume_stores
 from quorate.steps.storage.ceph_access import ceph_steps
 from quorate.steps.storage.stores import KeepStore, store_steps
@@ -71,7 +71,7 @@ def steps(host: HostDesign, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
 
 
 @dataclass(frozen=True)
-class Register:
+class Register(ClusterStep):
     """Adds compute nodes to the hosts on which Nova's scheduler starts servers."""
 
     names: tuple[str, ...]
@@ -80,7 +80,6 @@ class Register:
     servers: tuple[str, ...]
     """The hosts on which the SQL server may run."""
     phase: ClassVar[Phase] = Phase.COMPUTE_NODES
-    host: ClassVar[None] = None
     title: ClassVar[str] = "register compute nodes in Nova"
 
     def requests(self) -> Mapping[str, Request]:

@@ -36,7 +36,7 @@ from quorate.steps import marks
 from quorate.steps.host.files import DRBD_FOLDER, WriteFile
 from quorate.steps.host.files import write as write_file
 from quorate.steps.obstacle import Obstacle
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 from quorate.steps.storage import replication, volumes
 from quorate.steps.storage.devices import GROUP
 from quorate.steps.storage.replication import Synchronise
@@ -98,17 +98,15 @@ def write(step: WriteFile, all_volumes: Sequence[Volume]) -> WriteFile:
 
 
 @dataclass(frozen=True)
-class Prepare:
+class Prepare(ClusterStep):
     """Ensures that the host that keeps its replica has a current copy and is active, before the other replica stops."""
 
     volume: Volume
     nodes: tuple[str, ...]
     phase: ClassVar[Phase] = Phase.CONFIGURATION
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"prepare the move of a replica of {self.volume.name}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -157,18 +155,16 @@ class Prepare:
 
 
 @dataclass(frozen=True)
-class ReplacePeer:
+class ReplacePeer(ClusterStep):
     """Gives the host that keeps its replica the new peer. DRBD then copies the data."""
 
     volume: Volume
     files: Mapping[str, WriteFile]
     """DRBD's file of the volume, by host."""
     phase: ClassVar[Phase] = Phase.CONFIGURATION
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"move a replica of {self.volume.name}"
 
     def requests(self) -> Mapping[str, Request]:

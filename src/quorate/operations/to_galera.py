@@ -43,7 +43,7 @@ from quorate.steps.obstacle import Obstacle
 from quorate.steps.pacemaker import staging
 from quorate.steps.pacemaker.cluster import APPLY_PATCH, Configure
 from quorate.steps.pacemaker.managed import RELOADED
-from quorate.steps.step import Phase, Step, View
+from quorate.steps.step import ClusterStep, Phase, Step, View
 
 HELD = frozenset(
     {
@@ -101,14 +101,13 @@ def is_ahead(view: View) -> bool:
 
 
 @dataclass(frozen=True)
-class MoveDatabase:
+class MoveDatabase(ClusterStep):
     """Replaces the volume by the new servers."""
 
     design: Design
     held: tuple[WriteFile, ...]
     """The steps that write `HELD`."""
     phase: ClassVar[Phase] = Phase.MOVE
-    host: ClassVar[None] = None
     title: ClassVar[str] = "move the database from its volume into a Galera cluster"
 
     def requests(self) -> Mapping[str, Request]:

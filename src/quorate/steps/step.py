@@ -7,7 +7,7 @@ only on the current state of the hosts.
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Protocol
+from typing import ClassVar, Protocol
 
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
@@ -86,6 +86,12 @@ class Step(Change, Protocol):
     def differs(self, view: View) -> str | None:
         """The reason for the change; None if nothing differs. Pure."""
         ...
+
+
+class ClusterStep:
+    """The base of steps that change the whole cluster."""
+
+    host: ClassVar[None] = None
 
 
 @dataclass(frozen=True)

@@ -11,7 +11,7 @@ from quorate.hosts.facts import Login, Request
 from quorate.progress import Say
 from quorate.services.messaging import rabbitmq
 from quorate.steps.data.first import ChooseFirst
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 CHANGE_TIMEOUT = 120.0
 FAN_OUT = "_fanout"
@@ -24,7 +24,7 @@ def choose_first(hosts: tuple[str, ...]) -> ChooseFirst:
 
 
 @dataclass(frozen=True)
-class SetPassword:
+class SetPassword(ClusterStep):
     """Sets the password of the account that all services use.
 
     It runs before the services restart with the new password. Until then they keep their open connections.
@@ -34,7 +34,6 @@ class SetPassword:
     """The hosts on which a broker may run."""
     login: Login
     phase: ClassVar[Phase] = Phase.CATALOGUE
-    host: ClassVar[None] = None
     title: ClassVar[str] = f"set the password of the brokers' account {rabbitmq.USER}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -57,7 +56,7 @@ class SetPassword:
 
 
 @dataclass(frozen=True)
-class RemoveStreams:
+class RemoveStreams(ClusterStep):
     """Deletes the streams in which earlier releases sent messages to all processes of a service.
 
     It runs when the services have restarted with queues instead. Otherwise they would create the streams again. A
@@ -67,7 +66,6 @@ class RemoveStreams:
     brokers: Mapping[str, str]
     """By host: the address and port on which its broker listens for others."""
     phase: ClassVar[Phase] = Phase.LEFTOVERS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "delete RabbitMQ's unused streams"
 
     def requests(self) -> Mapping[str, Request]:

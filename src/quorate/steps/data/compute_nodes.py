@@ -49,7 +49,6 @@ class SetZone:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"join the availability zone {self.zone}"
 
     def requests(self) -> Mapping[str, Request]:

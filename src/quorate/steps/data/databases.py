@@ -24,7 +24,7 @@ from quorate.services.database.mariadb import UNIT, VARIABLES
 from quorate.services.parts import Schema
 from quorate.steps.host.files import lacks_certificate
 from quorate.steps.obstacle import Obstacle
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 SERVE_TIMEOUT = 180.0
 TRANSFER_TIMEOUT = 3600.0
@@ -117,14 +117,13 @@ async def _resources(hosts: Hosts, names: Iterable[str]) -> frozenset[tuple[str,
 
 
 @dataclass(frozen=True)
-class SetVariables:
+class SetVariables(ClusterStep):
     """Gives the running server the settings that need no restart. A server that starts reads them from its file."""
 
     candidates: tuple[str, ...]
     """The hosts on which the SQL server may run."""
     variables: Mapping[str, str] = field(default_factory=lambda: VARIABLES)
     phase: ClassVar[Phase] = Phase.SCHEMAS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "change settings of the running database"
 
     def requests(self) -> Mapping[str, Request]:
@@ -188,7 +187,7 @@ def _literal(value: str) -> str:
 
 
 @dataclass(frozen=True)
-class CreateSchemas:
+class CreateSchemas(ClusterStep):
     """Creates the databases, each with one account that may use it."""
 
     schemas: tuple[Schema, ...]
@@ -198,7 +197,6 @@ class CreateSchemas:
     """The hosts on which the SQL server may run."""
     catalogue: str
     phase: ClassVar[Phase] = Phase.SCHEMAS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "create databases and their accounts"
 
     def requests(self) -> Mapping[str, Request]:

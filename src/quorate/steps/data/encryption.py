@@ -19,17 +19,16 @@ from quorate.steps import marks
 from quorate.steps.data.databases import sql_state, sql_states, wait_for_server
 from quorate.steps.host.files import CERTIFICATE_VARIABLE, lacks_certificate
 from quorate.steps.pacemaker.managed import Managed
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 
 @dataclass(frozen=True)
-class ReadCertificate:
+class ReadCertificate(ClusterStep):
     """Makes the running server use its renewed certificate. Connections stay."""
 
     candidates: tuple[str, ...]
     """The hosts on which the SQL server may run."""
     phase: ClassVar[Phase] = Phase.SCHEMAS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "use the database's new certificate"
 
     def requests(self) -> Mapping[str, Request]:
@@ -53,7 +52,7 @@ class ReadCertificate:
 
 
 @dataclass(frozen=True)
-class RequireTls:
+class RequireTls(ClusterStep):
     """Makes the services' accounts refuse connections without TLS.
 
     Otherwise a client that has lost its settings would connect without TLS, and no error would show it.
@@ -65,7 +64,6 @@ class RequireTls:
     services: tuple[Managed, ...]
     """Also those that use these accounts."""
     phase: ClassVar[Phase] = Phase.ENCRYPTION
-    host: ClassVar[None] = None
     title: ClassVar[str] = "require TLS of the services' accounts in the database"
 
     def requests(self) -> Mapping[str, Request]:

@@ -7,11 +7,11 @@ from typing import ClassVar
 from quorate.hosts import Hosts
 from quorate.hosts.facts import Request
 from quorate.progress import Say
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 
 @dataclass(frozen=True)
-class ChooseFirst:
+class ChooseFirst(ClusterStep):
     """Chooses the server that creates the cluster, if none has ever started. All others join it.
 
     Without this, servers that start together can form two clusters. Only `apply` knows that no server has data: a
@@ -27,11 +27,9 @@ class ChooseFirst:
     begins: str
     """The file that marks the chosen server."""
     phase: ClassVar[Phase] = Phase.FILES
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"let the {self.what} on {self.hosts[-1]} create the cluster of {self.what}s"
 
     def requests(self) -> Mapping[str, Request]:

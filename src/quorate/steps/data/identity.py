@@ -23,7 +23,7 @@ from quorate.services.identity import ADMIN, ADMIN_SECRET
 from quorate.services.key_manager import READER
 from quorate.services.parts import Account, Endpoint, Schema
 from quorate.steps.data import databases
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 PROJECT = Account.project
 GRANTED = ("service", "admin", READER)
@@ -77,7 +77,7 @@ class BootstrapIdentity:
 
 
 @dataclass(frozen=True)
-class Register:
+class Register(ClusterStep):
     """Registers the services' endpoints and accounts through Identity's API."""
 
     endpoints: tuple[Endpoint, ...]
@@ -89,7 +89,6 @@ class Register:
     """By account."""
     region: str = REGION
     phase: ClassVar[Phase] = Phase.CATALOGUE
-    host: ClassVar[None] = None
     title: ClassVar[str] = "register services and their accounts"
 
     def requests(self) -> Mapping[str, Request]:

@@ -75,7 +75,6 @@ class WriteKeys:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"write the keys in {self.repository.path}"
 
     def requests(self) -> Mapping[str, Request]:

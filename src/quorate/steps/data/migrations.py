@@ -53,7 +53,6 @@ class Migrate:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"migrate {self.schema.name}: {' '.join(self.schema.migrate)}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -190,7 +189,6 @@ class Fill:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"fill {self.schema.name}: {' '.join(self.schema.fill)}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -228,7 +226,6 @@ class RegisterCell:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"register {self.cell.name} in {self.cell.api_database}"
 
     def requests(self) -> Mapping[str, Request]:

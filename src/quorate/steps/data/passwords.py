@@ -16,16 +16,15 @@ from quorate.progress import Say
 from quorate.services.parts import Schema
 from quorate.steps.data.databases import OTHER_PASSWORD, CreateSchemas, sql_state, wait_for_server
 from quorate.steps.pacemaker.managed import Managed, managed
-from quorate.steps.step import Phase, Step, View
+from quorate.steps.step import ClusterStep, Phase, Step, View
 
 
 @dataclass(frozen=True)
-class AddPasswords:
+class AddPasswords(ClusterStep):
     """Gives accounts their new passwords. If the database is down, `CreateSchemas` does that later."""
 
     accounts: CreateSchemas
     phase: ClassVar[Phase] = Phase.PASSWORDS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "add new passwords in the database"
 
     def requests(self) -> Mapping[str, Request]:
@@ -47,14 +46,13 @@ class AddPasswords:
 
 
 @dataclass(frozen=True)
-class RemovePasswords:
+class RemovePasswords(ClusterStep):
     """Removes the old passwords, after the restarts."""
 
     accounts: CreateSchemas
     users: Mapping[str, tuple[Managed, ...]]
     """By account: the programs that log in with it."""
     phase: ClassVar[Phase] = Phase.OLD_PASSWORDS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "remove old passwords from the database"
 
     def requests(self) -> Mapping[str, Request]:

@@ -54,7 +54,6 @@ class WriteFile:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"write {self.path}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -97,7 +96,6 @@ class WriteFiles:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"write {len(self.files)} files"
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:

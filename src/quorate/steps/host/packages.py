@@ -91,11 +91,7 @@ class InstallPackages:
     units: tuple[str, ...]
     """The units of these packages. Only later steps start them."""
     phase: ClassVar[Phase] = Phase.PACKAGES
-
-    @property
-    def title(self) -> str:
-        """The change."""
-        return "install packages"
+    title: ClassVar[str] = "install packages"
 
     def requests(self) -> Mapping[str, Request]:
         """The installed packages and existing units."""

@@ -62,7 +62,6 @@ class CreateUser:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"create the user {self.user.name}"
 
     def requests(self) -> Mapping[str, Request]:

@@ -25,7 +25,7 @@ from quorate.hosts.facts import Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.progress import Say
 from quorate.steps.pacemaker.cluster import APPLY_PATCH, IDLE_TIMEOUT, difference
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 MAINTENANCE = "quorate-agents"
 """The id of the set of cluster properties with the maintenance mode."""
@@ -35,12 +35,11 @@ Element = etree._Element
 
 
 @dataclass(frozen=True)
-class ExchangeAgents:
+class ExchangeAgents(ClusterStep):
     """Replaces the agents of running resources."""
 
     design: Design
     phase: ClassVar[Phase] = Phase.AGENTS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "replace resource agents"
 
     def requests(self) -> Mapping[str, Request]:

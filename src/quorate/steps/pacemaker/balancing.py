@@ -23,7 +23,7 @@ from quorate.services import front
 from quorate.services.front import plain_servers
 from quorate.steps.host.files import WriteFile
 from quorate.steps.pacemaker.managed import RELOADED
-from quorate.steps.step import Phase, Step, View
+from quorate.steps.step import ClusterStep, Phase, Step, View
 
 UWSGI = "/etc/quorate/uwsgi/"
 LISTENS = re.compile(r"^https-socket = ([\d.:]+),(.+),", re.MULTILINE)
@@ -122,13 +122,12 @@ class WriteBalancer(WriteFile):
 
 
 @dataclass(frozen=True)
-class RequireTlsOfServers:
+class RequireTlsOfServers(ClusterStep):
     """Removes from HAProxy's files what only servers needed that have been restarted."""
 
     files: tuple[WriteBalancer, ...]
     transition: Transition
     phase: ClassVar[Phase] = Phase.ENCRYPTION
-    host: ClassVar[None] = None
     title: ClassVar[str] = "require TLS between HAProxy and its backends"
 
     def requests(self) -> Mapping[str, Request]:

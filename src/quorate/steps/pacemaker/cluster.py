@@ -20,7 +20,7 @@ from quorate.progress import Say
 from quorate.services import front
 from quorate.steps import marks
 from quorate.steps.pacemaker import staging
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 PACKAGE = "pacemaker"
 CIB_FILE = "/var/lib/pacemaker/cib/cib.xml"
@@ -37,7 +37,7 @@ Element = etree._Element
 
 
 @dataclass(frozen=True)
-class WriteInitialConfiguration:
+class WriteInitialConfiguration(ClusterStep):
     """Writes the CIB of a new cluster to all nodes before their first start.
 
     Without it, Pacemaker would start with an empty CIB. It would wait 20 s for an existing coordinator (`dc-deadtime`),
@@ -47,7 +47,6 @@ class WriteInitialConfiguration:
 
     design: Design
     phase: ClassVar[Phase] = Phase.FIRST
-    host: ClassVar[None] = None
     title: ClassVar[str] = "write the cluster's initial configuration"
 
     def requests(self) -> Mapping[str, Request]:
@@ -106,12 +105,11 @@ class StartDaemons:
 
 
 @dataclass(frozen=True)
-class ReloadCorosync:
+class ReloadCorosync(ClusterStep):
     """Makes Corosync reload its changed files on all nodes at once, after they were written everywhere."""
 
     hosts: tuple[str, ...]
     phase: ClassVar[Phase] = Phase.START
-    host: ClassVar[None] = None
     title: ClassVar[str] = "reload Corosync"
 
     def requests(self) -> Mapping[str, Request]:
@@ -131,12 +129,11 @@ class ReloadCorosync:
 
 
 @dataclass(frozen=True)
-class WaitForQuorum:
+class WaitForQuorum(ClusterStep):
     """Waits until all nodes are members, and the cluster has quorum and a coordinator."""
 
     hosts: tuple[str, ...]
     phase: ClassVar[Phase] = Phase.START
-    host: ClassVar[None] = None
     title: ClassVar[str] = "wait for quorum and a coordinator"
 
     def requests(self) -> Mapping[str, Request]:
@@ -165,12 +162,11 @@ class WaitForQuorum:
 
 
 @dataclass(frozen=True)
-class Configure:
+class Configure(ClusterStep):
     """Makes Quorate's part of the CIB match the design."""
 
     design: Design
     phase: ClassVar[Phase] = Phase.CONFIGURATION
-    host: ClassVar[None] = None
     title: ClassVar[str] = "change the cluster's configuration"
 
     def requests(self) -> Mapping[str, Request]:
@@ -228,7 +224,7 @@ class StartServices(Configure):
 
 
 @dataclass(frozen=True)
-class RetryVolume:
+class RetryVolume(ClusterStep):
     """Makes Pacemaker retry a volume on a node with a new disk. Without that, a failed start is final.
 
     This is a step of the cluster and runs after `Configure`, because Pacemaker may not know the volume before.
@@ -238,11 +234,9 @@ class RetryVolume:
     volume: str
     resource: str
     phase: ClassVar[Phase] = Phase.CONFIGURATION
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"retry {self.resource} on {self.node}"
 
     def requests(self) -> Mapping[str, Request]:

@@ -20,7 +20,7 @@ from quorate.progress import Say
 from quorate.services.parts import Secret
 from quorate.steps.host.files import WriteFile
 from quorate.steps.pacemaker.cluster import WriteInitialConfiguration
-from quorate.steps.step import Phase, Step, View
+from quorate.steps.step import ClusterStep, Phase, Step, View
 
 TIMEOUT = 150.0
 """Seconds for two calls of an agent with the longest `timeout`."""
@@ -52,14 +52,13 @@ PROBLEMS = {
 
 
 @dataclass(frozen=True)
-class CheckFenceDevices:
+class CheckFenceDevices(ClusterStep):
     """Asks each new or changed device for the power state, from another node."""
 
     design: Design
     files: Mapping[tuple[str, str], WriteFile]
     """By host and path."""
     phase: ClassVar[Phase] = Phase.FENCING
-    host: ClassVar[None] = None
     title: ClassVar[str] = "log in to the fence devices"
 
     @classmethod

@@ -26,7 +26,7 @@ from quorate.services.parts import ServiceDesign
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.pacemaker import balancing
 from quorate.steps.pacemaker.managed import RELOADED, Managed, managed
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 STOPPED_WITHIN = "PT5M"
 """The lifetime of a ban, in ISO 8601. A ban that an interrupted `apply` has left behind expires after it."""
@@ -38,7 +38,7 @@ WITHOUT_TLS = ". Until then HAProxy connects to it without TLS. Run `quorate app
 
 
 @dataclass(frozen=True)
-class ReloadManaged:
+class ReloadManaged(ClusterStep):
     """Reloads a unit that Pacemaker runs.
 
     It follows the change of the floating address at once: HAProxy listens at the new one only after its reload.
@@ -48,11 +48,9 @@ class ReloadManaged:
     address: str = ""
     """The floating address of the API services; empty without such services."""
     phase: ClassVar[Phase] = Phase.ADDRESSES
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"reload {self.managed.unit}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -86,7 +84,7 @@ class ReloadManaged:
 
 
 @dataclass(frozen=True)
-class RestartManaged:
+class RestartManaged(ClusterStep):
     """Restarts the instances of a clone, one at a time.
 
     Identity restarts first: the passwords of the other services are set through it. The others restart when
@@ -94,7 +92,6 @@ class RestartManaged:
     """
 
     managed: Managed
-    host: ClassVar[None] = None
 
     @property
     def phase(self) -> Phase:
@@ -103,7 +100,6 @@ class RestartManaged:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"restart {self.managed.resource}, one host at a time"
 
     def requests(self) -> Mapping[str, Request]:
@@ -219,7 +215,7 @@ class RestartManaged:
 
 
 @dataclass(frozen=True)
-class RestartUnreachable:
+class RestartUnreachable(ClusterStep):
     """Restarts the only instance of a service if it doesn't listen at the service's address and port.
 
     These have changed in the cluster file, and the instance still uses the old ones. Its clients get the new ones, so a
@@ -230,11 +226,9 @@ class RestartUnreachable:
     managed: Managed
     service: ServiceDesign
     phase: ClassVar[Phase] = Phase.ADDRESSES
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"restart {self.managed.resource}"
 
     def requests(self) -> Mapping[str, Request]:

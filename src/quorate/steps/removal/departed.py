@@ -25,7 +25,7 @@ from quorate.services.parts import Volume
 from quorate.steps import marks
 from quorate.steps.host.units import WITHOUT_SYSV
 from quorate.steps.removal import leftovers
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 MARK = "left:"
 KEY = "/etc/corosync/authkey"
@@ -82,13 +82,12 @@ class Remember:
 
 
 @dataclass(frozen=True)
-class Stop:
+class Stop(ClusterStep):
     """Stops the cluster on nodes that left, so that their services move and no node is fenced."""
 
     nodes: tuple[str, ...]
     volumes: tuple[Volume, ...]
     phase: ClassVar[Phase] = Phase.START
-    host: ClassVar[None] = None
     title: ClassVar[str] = "stop Pacemaker and Corosync on nodes that left the cluster file; their services move"
 
     def requests(self) -> Mapping[str, Request]:
@@ -126,12 +125,11 @@ class Stop:
 
 
 @dataclass(frozen=True)
-class Clean:
+class Clean(ClusterStep):
     """Removes passwords, keys and settings from nodes that left."""
 
     nodes: tuple[str, ...]
     phase: ClassVar[Phase] = Phase.LEFTOVERS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "remove the cluster's passwords, keys and settings from nodes that left the cluster file"
 
     def requests(self) -> Mapping[str, Request]:

@@ -31,7 +31,7 @@ from quorate.steps.host.units import WITHOUT_SYSV
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.removal import leftovers
 from quorate.steps.removal.departed import reached
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 MARK = "compute:"
 STOP_TIMEOUT = 120.0
@@ -71,13 +71,12 @@ class Remember:
 
 
 @dataclass(frozen=True)
-class Remove:
+class Remove(ClusterStep):
     """Removes compute nodes that left. Each part can be repeated, and the marks go last."""
 
     design: Design = field(repr=False)
     admin: bytes = field(repr=False)
     phase: ClassVar[Phase] = Phase.COMPUTE_NODES
-    host: ClassVar[None] = None
     title: ClassVar[str] = "remove compute nodes that left the cluster file from Nova, Placement and OVN, and stop them"
 
     def requests(self) -> Mapping[str, Request]:

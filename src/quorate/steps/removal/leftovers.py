@@ -32,7 +32,7 @@ from quorate.steps.data import databases, identity
 from quorate.steps.host.files import DRBD_FOLDER, OWN_FILES
 from quorate.steps.host.units import WITHOUT_SYSV
 from quorate.steps.removal import aside
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 
 DAEMONS = {each.SETTINGS: each.UNIT for each in (canary, evacuation, health, membership, monitoring, purge)}
 """Quorate's own units, by the file with their settings."""
@@ -83,7 +83,7 @@ def left(host: str, wanted: Iterable[str], view: View) -> list[str]:
 
 
 @dataclass(frozen=True)
-class RemoveAccounts:
+class RemoveAccounts(ClusterStep):
     """Removes a service's accounts in the database and in Identity, after the service has left all hosts.
 
     Its databases are set aside. A domain with users that it has created is disabled.
@@ -103,7 +103,6 @@ class RemoveAccounts:
     """The hosts with Identity; empty without it."""
     admin: bytes = field(repr=False)
     phase: ClassVar[Phase] = Phase.ACCOUNTS
-    host: ClassVar[None] = None
     title: ClassVar[str] = "remove accounts of services that aren't in the cluster file"
 
     def requests(self) -> Mapping[str, Request]:

@@ -19,7 +19,7 @@ from quorate.progress import Say
 from quorate.services.parts import Volume
 from quorate.steps import marks
 from quorate.steps.host.files import DRBD_FOLDER
-from quorate.steps.step import Phase, View
+from quorate.steps.step import ClusterStep, Phase, View
 from quorate.steps.storage import volumes
 from quorate.steps.storage.devices import GROUP
 from quorate.steps.storage.volumes import INITIALISED, must_be_blank, run_locked
@@ -41,16 +41,14 @@ MAKE_FILESYSTEM = {
 
 
 @dataclass(frozen=True)
-class Initialise:
+class Initialise(ClusterStep):
     """Connects both sides, and creates the file system and the service's first data."""
 
     volume: Volume
     phase: ClassVar[Phase] = Phase.REPLICATION
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"initialise volume {self.volume.name}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -138,16 +136,14 @@ class Adjust:
 
 
 @dataclass(frozen=True)
-class Synchronise:
+class Synchronise(ClusterStep):
     """Waits until a new disk has all data. It is the last step, because that may take hours."""
 
     volume: Volume
     phase: ClassVar[Phase] = Phase.SYNCHRONISATION
-    host: ClassVar[None] = None
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"wait until both copies of {self.volume.name} are current"
 
     def requests(self) -> Mapping[str, Request]:

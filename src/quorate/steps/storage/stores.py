@@ -64,7 +64,6 @@ class KeepStore:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"verify that no {self.store.use} stay behind in another store"
 
     @property

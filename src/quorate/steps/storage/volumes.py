@@ -99,7 +99,6 @@ class CreateGroup:
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"create volume group {GROUP} on {self.device}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -127,16 +126,23 @@ class CreateGroup:
 
 
 @dataclass(frozen=True)
-class CreateVolume:
-    """Creates the logical volume, or activates it."""
+class _OnOneSide:
+    """A step for a volume on one of its hosts."""
 
     host: str
     volume: Volume
     phase: ClassVar[Phase] = Phase.VOLUMES
 
+    def requests(self) -> Mapping[str, Request]:
+        """LVM on both sides."""
+        return {host: volume_request(self.volume, host) for host in self.volume.hosts}
+
+
+class CreateVolume(_OnOneSide):
+    """Creates the logical volume, or activates it."""
+
     @property
     def title(self) -> str:
-        """The change."""
         return f"create logical volume {GROUP}/{self.volume.name}"
 
     def requests(self) -> Mapping[str, Request]:
@@ -161,22 +167,12 @@ class CreateVolume:
         await run_locked(host, "lvcreate", *unchanged, "--addtag", OURS, "--size", size, "--name", name, GROUP)
 
 
-@dataclass(frozen=True)
-class Zero:
+class Zero(_OnOneSide):
     """Overwrites a logical volume with zeros, if neither side contains data."""
-
-    host: str
-    volume: Volume
-    phase: ClassVar[Phase] = Phase.VOLUMES
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"fill {GROUP}/{self.volume.name} with zeros"
-
-    def requests(self) -> Mapping[str, Request]:
-        """LVM on both sides."""
-        return {host: volume_request(self.volume, host) for host in self.volume.hosts}
 
     def differs(self, view: View) -> str | None:
         """Due if it was never completed, and no side is initialised."""
@@ -193,22 +189,12 @@ class Zero:
         await run_locked(host, "lvchange", "--addtag", ZEROED, f"{GROUP}/{self.volume.name}")
 
 
-@dataclass(frozen=True)
-class CreateMetadata:
+class CreateMetadata(_OnOneSide):
     """Creates the DRBD metadata on one side."""
-
-    host: str
-    volume: Volume
-    phase: ClassVar[Phase] = Phase.VOLUMES
 
     @property
     def title(self) -> str:
-        """The change."""
         return f"create DRBD metadata of {self.volume.name}"
-
-    def requests(self) -> Mapping[str, Request]:
-        """LVM on both sides."""
-        return {host: volume_request(self.volume, host) for host in self.volume.hosts}
 
     def differs(self, view: View) -> str | None:
         """Due if this side isn't initialised, and its metadata is missing or its peer contains data."""
