@@ -43,7 +43,7 @@ from quorate.steps.host.files import in_transfers, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
 from quorate.steps.obstacle import Obstructed
-from quorate.steps.step import Change, ClusterStep, Phase, Planned, Step, View
+from quorate.steps.step import Change, ClusterStep, Phase, Planned, Step, View, is_active
 from quorate.steps.storage import volume_stores
 from quorate.steps.storage.ceph_access import ceph_steps
 from quorate.steps.storage.stores import KeepStore, store_steps
@@ -323,7 +323,7 @@ def batches(names: Sequence[str]) -> list[Sequence[str]]:
 
 def _restarts(own: Sequence[Step], state: HostState) -> bool:
     """Whether the steps restart a program of a working compute node."""
-    if COMPUTE not in state.units or state.units[COMPUTE].active != "active":
+    if not is_active(COMPUTE, state):
         return False
     planned, written = foreseen(own, {state.host: state})
     return any(isinstance(each.step, StartUnits) and each.step.outdated(written) for each in planned)

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import UTC, datetime
 
 from quorate.design.model import Design
-from quorate.errors import HostError
+from quorate.errors import HostError, Refused
 from quorate.hosts.generations import Generations, Relation
 from quorate.hosts.pacemaker import Ban
 from quorate.live.state import LoneWriter, Replica, State
@@ -68,11 +68,30 @@ def without_symptoms(design: Design, state: State, sentences: Iterable[str]) -> 
 
 def unfenced(node: str) -> str:
     """The sentence about a node that was lost and may still run."""
+    what = f"{node} is unclean and must be fenced: it may still run, so its services don't start elsewhere yet."
+    return f"{what} {_confirmation(node)}"
+
+
+def may_still_run(node: str, where: str) -> Refused:
+    """The refusal to continue without such a node."""
+    return Refused(
+        f"{node} may still run: the cluster hasn't fenced it",
+        where=where,
+        means="Two nodes could serve clients from separate copies.",
+        todo=_confirmation(node),
+    )
+
+
+def _confirmation(node: str) -> str:
     return (
-        f"{node} is unclean and must be fenced: it may still run, so its services don't start elsewhere yet. If its "
-        f"BMC has failed too, make sure that {node} has no power. Then run on any other node: "
+        f"If its BMC has failed too, make sure that {node} has no power. Then run on any other node: "
         f"stonith_admin --confirm {node}"
     )
+
+
+def nothing_to_decide(why: str, where: str) -> Refused:
+    """The refusal of a choice that isn't needed."""
+    return Refused(f"there is nothing to decide: {why}", where=where, todo="`quorate status` shows what is missing.")
 
 
 class SplitBrain(HostError):

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from quorate.design.model import ServiceDesign
 from quorate.errors import Refused
 from quorate.hosts.facts import GaleraState
-from quorate.live.copies import moment
+from quorate.live.copies import may_still_run, moment, nothing_to_decide
 from quorate.live.state import State
 from quorate.node.galera.aside import FOLDER
 from quorate.node.galera.start import CHOSEN, DAMAGED, NEVER_STARTED, WITHOUT
@@ -88,7 +88,7 @@ def examine(service: ServiceDesign, state: State) -> Copies:
     """The copies between which an operator must choose. Raises Refused if that isn't needed or not safe."""
     servers = {name: server for name in service.servers if (server := state.servers.get(name))}
     if any(server.healthy for server in servers.values()):
-        raise _unneeded(service, "the cluster runs")
+        raise nothing_to_decide("the cluster runs", service.name)
     if running := [name for name, server in servers.items() if server.state]:
         raise Refused(
             f"MariaDB runs on {' and '.join(running)}, without a majority of the Galera nodes",
@@ -107,7 +107,7 @@ def examine(service: ServiceDesign, state: State) -> Copies:
             "`systemctl stop mariadb` there. The database then starts empty, for `quorate restore`.",
         )
     if not copies.unknown and len(copies.choices()) == 1:
-        raise _unneeded(service, f"{copies.choices()[0]} has the newest data, and begins the cluster")
+        raise nothing_to_decide(f"{copies.choices()[0]} has the newest data, and begins the cluster", service.name)
     return copies
 
 
@@ -124,16 +124,5 @@ def _why_unknown(name: str, service: ServiceDesign, state: State) -> str:
             todo=f"`quorate status` shows why. If its disk is lost, switch {name} off and run this command again.",
         )
     if node.unclean or not state.quorate:
-        raise Refused(
-            f"{name} may still run: the cluster hasn't fenced it",
-            where=service.name,
-            means="Two nodes could serve clients from separate copies.",
-            todo=f"If its BMC has failed too, make sure that {name} has no power. Then run on any other node: "
-            f"stonith_admin --confirm {name}",
-        )
+        raise may_still_run(name, service.name)
     return "is off, and may have newer data"
-
-
-def _unneeded(service: ServiceDesign, why: str) -> Refused:
-    todo = "`quorate status` shows what is missing."
-    return Refused(f"there is nothing to decide: {why}", where=service.name, todo=todo)

@@ -19,7 +19,6 @@ have the same one, if neither was primary when they separated, and DRBD would co
 anything. And the old copy gets the tag `quorate.replaced`: on a return, the host gets new metadata and all data.
 """
 
-import dataclasses
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
@@ -92,8 +91,7 @@ def write(step: WriteFile, all_volumes: Sequence[Volume]) -> WriteFile:
     """The step for a file; for DRBD's file of a volume a `WriteResource`."""
     for volume in all_volumes:
         if step.path == f"{DRBD_FOLDER}{volume.name}.res":
-            values = {each.name: getattr(step, each.name) for each in dataclasses.fields(step)}
-            return WriteResource(**values, volume=volume)
+            return WriteResource(**vars(step), volume=volume)
     return step
 
 

@@ -34,6 +34,7 @@ from quorate.hosts.facts import DrbdState
 from quorate.hosts.generations import Generations, Relation
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.waiting import Patience
+from quorate.live.copies import APART, may_still_run, nothing_to_decide
 from quorate.node.agents import fence_peer
 from quorate.progress import Say
 from quorate.services.blocks.replicated_filesystem import clone_id
@@ -41,7 +42,6 @@ from quorate.services.parts import Volume
 from quorate.steps.storage.replication import reaches, replica
 from quorate.steps.storage.volumes import run_locked
 
-APART = ("StandAlone", "WFConnection")
 COMPLETE = ("UpToDate", "Consistent", "Outdated")
 """States of a disk with all data of some moment."""
 CONNECTING = (*APART, "Unconnected", "WFReportParams", "Disconnecting")
@@ -95,9 +95,9 @@ async def examine(hosts: Hosts, design: Design, volume: Volume, keep: str) -> De
     if not (own is None and is_off and view.nodes.get(keep) == "member"):  # promotions that failed may have stopped it
         own = _usable(volume, keep, own)
     if own and own.connection not in APART:
-        raise _unneeded(volume, f"{keep} and {other} are connected ({own.connection})")
+        raise nothing_to_decide(f"{keep} and {other} are connected ({own.connection})", volume.name)
     if own and is_off and own.disk == "UpToDate" and view.holder in (None, keep):
-        raise _unneeded(volume, f"the copy of {keep} is current")
+        raise nothing_to_decide(f"the copy of {keep} is current", volume.name)
     related = is_off or await _require_split(hosts, volume, keep, other)
     return Decision(
         volume,
@@ -122,13 +122,7 @@ def _unknown(volume: Volume, other: str, is_up: bool) -> Refused:
             means="Its copy may be newer.",
             todo=f"`quorate status` shows why. If its disk is lost, switch {other} off and run this command again.",
         )
-    return Refused(
-        f"{other} may still run: the cluster hasn't fenced it",
-        where=volume.name,
-        means="Two nodes could serve clients from separate copies.",
-        todo=f"If its BMC has failed too, make sure that {other} has no power. Then run on any other node: "
-        f"stonith_admin --confirm {other}",
-    )
+    return may_still_run(other, volume.name)
 
 
 def _usable(volume: Volume, keep: str, side: DrbdState | None) -> DrbdState:
@@ -142,12 +136,6 @@ def _usable(volume: Volume, keep: str, side: DrbdState | None) -> DrbdState:
     return side
 
 
-def _unneeded(volume: Volume, why: str) -> Refused:
-    return Refused(
-        f"there is nothing to decide: {why}", where=volume.name, todo="`quorate status` shows what is missing."
-    )
-
-
 async def _require_split(hosts: Hosts, volume: Volume, keep: str, other: str) -> bool:
     """Raises Refused unless each copy may have data that the other lacks. Returns whether they have a common past."""
     own, peer = [await _generations(await hosts.host(name), volume) for name in (keep, other)]
@@ -159,7 +147,7 @@ async def _require_split(hosts: Hosts, volume: Volume, keep: str, other: str) ->
             todo="Run `quorate apply`: it connects them again, and DRBD updates the older copy.",
         )
     if relation in (Relation.EQUAL, Relation.NEWER):
-        raise _unneeded(volume, f"no data is only on {other}, and `quorate apply` connects both again")
+        raise nothing_to_decide(f"no data is only on {other}, and `quorate apply` connects both again", volume.name)
     return relation is Relation.SPLIT
 
 

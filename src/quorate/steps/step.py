@@ -17,6 +17,11 @@ View = Mapping[str, HostState]
 """The state of every host, by name."""
 
 
+def is_active(unit: str, state: HostState) -> bool:
+    """Whether a systemd unit runs on a host."""
+    return unit in state.units and state.units[unit].active == "active"
+
+
 class Phase(enum.Enum):
     """Phases run one after another. In a phase, all hosts work in parallel, each through its steps in order; the steps
     of the whole cluster follow.

@@ -15,8 +15,8 @@ from typing import ClassVar
 
 from quorate.errors import HostError
 from quorate.hosts import Host, Hosts, pacemaker
-from quorate.hosts.facts import HostState, Request, SqlState
-from quorate.hosts.inspection import inspect_hosts
+from quorate.hosts.facts import Request, SqlState
+from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.waiting import Patience
 from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say, without_repeats
@@ -112,7 +112,7 @@ async def wait_for_joiners(hosts: Hosts, candidates: Iterable[str], say: Say) ->
 async def _resources(hosts: Hosts, names: Iterable[str]) -> frozenset[tuple[str, str, str]]:
     """The role of each cluster resource on each node, according to the hosts that answer."""
     answers = await inspect_hosts(hosts, dict.fromkeys(names, pacemaker.STATUS))
-    status = pacemaker.best_status({name: each for name, each in answers.items() if isinstance(each, HostState)})
+    status = pacemaker.best_status(states_of(answers))
     return frozenset((each.id, each.node, each.role) for each in status.instances) if status else frozenset()
 
 

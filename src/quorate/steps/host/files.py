@@ -20,7 +20,7 @@ from quorate.services.openstack import own_files
 from quorate.services.parts import File, Secret, Verifying
 from quorate.steps import marks
 from quorate.steps.obstacle import Obstacle
-from quorate.steps.step import Change, Phase, Planned, Step, View
+from quorate.steps.step import Change, Phase, Planned, Step, View, is_active
 
 DIFFERENT = "different content"
 DRBD_FOLDER = "/etc/drbd.d/"
@@ -80,10 +80,8 @@ class WriteFile:
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Writes the file. If its reader runs, a mark is written first."""
         host, state = await hosts.host(self.host), view[self.host]
-        if self.reader:
-            unit = state.units.get(self.reader)
-            if state.drbd if self.reader == "drbd" else unit is not None and unit.active == "active":
-                await marks.make(host, marks.unread_files(self.reader))
+        if self.reader and (state.drbd if self.reader == "drbd" else is_active(self.reader, state)):
+            await marks.make(host, marks.unread_files(self.reader))
         await host.put(self.path, self.wanted(view), mode=self.mode, owner=self.owner, group=self.group)
 
 

@@ -12,7 +12,7 @@ from quorate.progress import Say
 from quorate.services.parts import Unit
 from quorate.steps import marks
 from quorate.steps.pacemaker import managed
-from quorate.steps.step import Phase, View
+from quorate.steps.step import Phase, View, is_active
 
 START_TIMEOUT = 120.0
 
@@ -80,8 +80,7 @@ class StartUnits:
         return [unit for unit, paths in self.files.items() if managed.unread_files(unit, paths, view[self.host])]
 
     def _differs(self, unit: str, state: HostState) -> str | None:
-        found = state.units.get(unit)
-        if found is None or found.active != "active" or marks.new_unit(unit) in state.pending:
+        if not is_active(unit, state) or marks.new_unit(unit) in state.pending:
             return "doesn't run"
         paths = managed.unread_files(unit, self.files[unit], state)
         return f"has yet to read {' and '.join(paths)}" if paths else None
@@ -119,17 +118,9 @@ def _differs(unit: Unit, state: HostState) -> str | None:
 
 def started_by_installation(unit: Unit, state: HostState) -> bool:
     """The unit's package has started it during an interrupted `apply`, so it runs with the package's own settings."""
-    found = state.units.get(unit.name)
-    return found is not None and found.active == "active" and marks.new_unit(unit.name) in state.pending
+    return is_active(unit.name, state) and marks.new_unit(unit.name) in state.pending
 
 
 def runs_without_pacemaker(unit: Unit, state: HostState) -> bool:
     """A unit of Pacemaker runs although Pacemaker doesn't. A unit beside another one follows that one."""
-    found, pacemaker = state.units.get(unit.name), state.units.get(PACEMAKER)
-    return (
-        not unit.enabled
-        and not unit.beside
-        and found is not None
-        and found.active == "active"
-        and (pacemaker is None or pacemaker.active != "active")
-    )
+    return not unit.enabled and not unit.beside and is_active(unit.name, state) and not is_active(PACEMAKER, state)

@@ -9,7 +9,6 @@ No record is needed, because the files and the start of each server show what it
 without TLS can come back.
 """
 
-import dataclasses
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
@@ -169,8 +168,7 @@ def write(step: WriteFile, design: Design) -> WriteFile:
     """The step for a file; for those of HAProxy that depend on the API servers a `WriteBalancer`."""
     if step.path not in (front.CONFIGURATION, front.INTERNAL_CA):
         return step
-    values = {each.name: getattr(step, each.name) for each in dataclasses.fields(step)}
-    return WriteBalancer(**values, transition=transition(design))
+    return WriteBalancer(**vars(step), transition=transition(design))
 
 
 def require(steps: Iterable[Step], design: Design) -> Iterator[RequireTlsOfServers]:

@@ -20,7 +20,7 @@ from quorate.progress import Say
 from quorate.services import front
 from quorate.steps import marks
 from quorate.steps.pacemaker import staging
-from quorate.steps.step import ClusterStep, Phase, View
+from quorate.steps.step import ClusterStep, Phase, View, is_active
 
 PACKAGE = "pacemaker"
 CIB_FILE = "/var/lib/pacemaker/cib/cib.xml"
@@ -56,11 +56,8 @@ class WriteInitialConfiguration(ClusterStep):
 
     def differs(self, view: View) -> str | None:
         """Due if no node has a CIB, and Pacemaker runs on none."""
-        for state in view.values():
-            daemon = state.units.get(PACEMAKER)
-            if state.files.get(CIB_FILE) or (daemon and daemon.active == "active"):
-                return None
-        return "no node has a configuration"
+        is_known = any(state.files.get(CIB_FILE) or is_active(PACEMAKER, state) for state in view.values())
+        return None if is_known else "no node has a configuration"
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Writes the same CIB to all nodes."""
@@ -86,8 +83,7 @@ class StartDaemons:
 
     def differs(self, view: View) -> str | None:
         """The daemons that don't run."""
-        units = view[self.host].units
-        down = [name for name in DAEMONS if name not in units or units[name].active != "active"]
+        down = [name for name in DAEMONS if not is_active(name, view[self.host])]
         return f"not running: {', '.join(down)}" if down else None
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
@@ -287,14 +283,9 @@ def changes(old: Element, new: Element) -> str | None:
 
 def _elements(root: Element) -> dict[str, bytes]:
     """Every resource, constraint, property and so on as canonical XML, by id."""
-    return {
-        str(element.get("id")): etree.tostring(element, method="c14n")
-        for element in root.iterfind("configuration/*/*[@id]")
-        if element.tag != "cluster_property_set"
-    } | {
-        str(element.get("id")): etree.tostring(element, method="c14n")
-        for element in root.iterfind("configuration/crm_config/cluster_property_set/nvpair")
-    }
+    found = [each for each in root.iterfind("configuration/*/*[@id]") if each.tag != "cluster_property_set"]
+    found += root.iterfind("configuration/crm_config/cluster_property_set/nvpair")
+    return {str(each.get("id")): etree.tostring(each, method="c14n") for each in found}
 
 
 async def _inspect(hosts: Hosts, names: tuple[str, ...]) -> dict[str, HostState]:

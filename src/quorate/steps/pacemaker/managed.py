@@ -15,7 +15,7 @@ from quorate.hosts.facts import HostState, Request
 from quorate.services import front
 from quorate.services.blocks import own_settings
 from quorate.services.parts import Clone, Secret, ServiceDesign
-from quorate.steps.step import View
+from quorate.steps.step import View, is_active
 
 RELOADED = {front.UNIT: front.VALIDATOR}
 """Units of Pacemaker that can reload their files, with the command that validates them."""
@@ -98,8 +98,7 @@ class Managed:
             for host in self.files
             if host in view
             and view[host].listeners.get(self.service.socket) is False
-            and (unit := view[host].units.get(self.unit))
-            and unit.active == "active"
+            and is_active(self.unit, view[host])
             and host in status.active_on(self.primitive)
         ]
 
