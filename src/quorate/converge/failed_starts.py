@@ -10,7 +10,7 @@ from quorate.hosts import Hosts, pacemaker
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.pacemaker import ClusterStatus, Failure
 from quorate.progress import Say
-from quorate.services.parts import Clone, Primitive
+from quorate.services.parts import Clone
 from quorate.steps.step import View
 
 START = "_start_0"
@@ -95,9 +95,8 @@ def _missing_instances(design: Design, status: ClusterStatus) -> set[tuple[str, 
 
 def _unit(design: Design, resource: str) -> str | None:
     """The systemd unit of a resource, if it has one."""
-    for each in design.resources:
-        primitive = each.primitive if isinstance(each, Clone) else each
-        if isinstance(primitive, Primitive) and primitive.id == resource:
+    for primitive in (each.primitive for each in design.resources):
+        if primitive.id == resource:
             kind, _, name = primitive.agent.partition(":")
             return name if kind == "systemd" else primitive.parameters.get("unit")
     return None

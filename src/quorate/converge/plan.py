@@ -12,6 +12,7 @@ from quorate.hosts.facts import FileState, Request
 from quorate.hosts.pacemaker import DAEMONS
 from quorate.operations import moving, to_galera
 from quorate.services import messaging
+from quorate.services.messaging import rabbitmq
 from quorate.services.network import ovn
 from quorate.services.parts import Clone
 from quorate.steps.data import brokers, databases, encryption, identity, migrations, passwords
@@ -67,7 +68,7 @@ def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
         WaitForQuorum(names),
         ExchangeAgents(design),
         *to_galera.steps(design, of_hosts),
-        *moving.before_configuration(design),
+        *(moving.Prepare(volume, names) for volume in design.volumes),
         Configure(design),
         *moving.after_configuration(design, secret),
         *(
@@ -90,7 +91,7 @@ def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
 def _broker_steps(design: Design, secret: Callable[[str], bytes]) -> Iterator[Step]:
     if service := design.services.get(messaging.NAME):
         if not service.volume:
-            yield brokers.choose_first(service.hosts)
+            yield ChooseFirst("broker", service.hosts, rabbitmq.MARK, rabbitmq.BEGINS)  # see `node/units/find_peer.py`
         yield brokers.set_password(service.hosts, secret)
         if not service.volume:
             yield brokers.RemoveStreams(messaging.peers(design.services))
@@ -141,7 +142,7 @@ def _host_steps(design: Design, host: HostDesign, secret: Callable[[str], bytes]
             yield WriteKeys(host.name, repository, KeyRing.parse(secret(repository.secret)))
     yield SetUnits(host.name, host.units)
     if by_systemd := [unit.name for unit in host.units if unit.enabled and unit.name not in DAEMONS]:
-        yield StartUnits(host.name, {unit: managed.files_of(unit, host.name, design) for unit in by_systemd})
+        yield StartUnits(host.name, {unit: host.files_of(unit) for unit in by_systemd})
     own = tuple(volume for volume in design.volumes if host.name in volume.hosts)
     for device in dict.fromkeys(volume.backing[host.name] for volume in own):
         yield CreateGroup(design.cluster, host.name, device)

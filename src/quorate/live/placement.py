@@ -27,7 +27,7 @@ def misplaced(design: Design, state: State, absent: Collection[str]) -> dict[str
         if resource.primitive.agent.startswith("stonith:"):
             continue
         own = [each for each in state.resources if each.id == resource.primitive.id]
-        waits = any(not _is_active(state, *needed) for needed in needs.get(resource.id, ()))
+        waits = any(not _where(state, *needed) for needed in needs.get(resource.id, ()))
         if waits and own and not any(each.failed for each in own):
             continue
         if sentence := _wrong(resource, own, design, absent):
@@ -66,10 +66,6 @@ def _needs(design: Design) -> Needs:
             roles = (PROMOTED,) if each.first_action == "promote" else (*ACTIVE, "Unpromoted")
             needs[each.then].add((primitives[each.first], roles))
     return needs
-
-
-def _is_active(state: State, id_: str, roles: tuple[str, ...]) -> bool:
-    return bool(_where(state, id_, roles))
 
 
 def _where(state: State, id_: str, roles: tuple[str, ...]) -> list[str]:

@@ -240,11 +240,8 @@ def _disabled_actions(status: ClusterStatus) -> Iterator[str]:
         if not (each.managed or each.blocked or status.is_in_maintenance(each.node)):
             unmanaged.setdefault(each.id, []).extend([each.node] if each.node else [])
     for id_, nodes in unmanaged.items():
-        yield f"{id_} is not managed{_on(nodes)}: Pacemaker wouldn't recover it"
-
-
-def _on(nodes: list[str]) -> str:
-    return f" on {' and '.join(nodes)}" if nodes else ""
+        where = f" on {' and '.join(nodes)}" if nodes else ""
+        yield f"{id_} is not managed{where}: Pacemaker wouldn't recover it"
 
 
 def _dead_links(status: ClusterStatus) -> dict[str, tuple[str, ...]]:

@@ -5,6 +5,7 @@ The callers know the reason for the failures, so these can be cleared: a drill h
 started the cluster.
 """
 
+import contextlib
 import dataclasses
 from dataclasses import dataclass
 
@@ -60,10 +61,7 @@ async def settle(hosts: Hosts, design: Design, say: Say, limit: float, *, despit
 
 async def clean_up(hosts: Hosts, design: Design, state: State) -> None:
     """Clears Pacemaker's failure history. That affects only resources with failures (crm_resource(8), `--cleanup`)."""
-    for node in (state.dc, *design.hosts):
-        try:
-            if node is not None:
-                await (await hosts.host(node)).run("crm_resource", "--cleanup")
-                return
-        except HostError:
-            continue
+    for node in filter(None, (state.dc, *design.hosts)):
+        with contextlib.suppress(HostError):
+            await (await hosts.host(node)).run("crm_resource", "--cleanup")
+            return

@@ -110,7 +110,7 @@ def _documents(answers: Mapping[str, tuple[Answer, tuple[float, float]]], own: s
     if conf is None:
         notes.append(f"{own} has no {CONF}")
     drbd = next((name for name, answer in whole.items() if answer["drbd"]), "")
-    names = _ids(conf["text"]) if conf else {}
+    names = {each.nodeid: each.name for each in corosync.read(Text(CONF, conf["text"])).members} if conf else {}
     return Documents(
         cib=Text(f"CIB on {source}", whole[source]["cib"]) if source else None,
         corosync=Text(f"{own}:{CONF}", conf["text"]) if conf else None,
@@ -118,10 +118,6 @@ def _documents(answers: Mapping[str, tuple[Answer, tuple[float, float]]], own: s
         hosts={name: _facts(name, answer, clock, names) for name, (answer, clock) in answers.items()},
         notes=tuple(notes),
     )
-
-
-def _ids(conf: str) -> dict[str, str]:
-    return {member.nodeid: member.name for member in corosync.read(Text(CONF, conf)).members}
 
 
 def _facts(name: str, answer: Answer, clock: tuple[float, float], names: Mapping[str, str]) -> HostFacts:

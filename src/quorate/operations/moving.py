@@ -230,15 +230,10 @@ async def stopped(host: Host, old: Host | None, volume: Volume, moving: Move) ->
     )
 
 
-def before_configuration(design: Design) -> Iterator[Prepare]:
-    """The steps before Pacemaker's configuration changes."""
-    yield from (Prepare(volume, tuple(design.hosts)) for volume in design.volumes)
-
-
 def after_configuration(
     design: Design, secret: Callable[[str], bytes]
 ) -> Iterator[ReplacePeer | replication.Synchronise]:
-    """The steps after it."""
+    """The steps after Pacemaker's configuration has changed."""
     for volume in design.volumes:
         path = f"{DRBD_FOLDER}{volume.name}.res"
         found = {host: [file for file in design.hosts[host].files if file.path == path] for host in volume.hosts}

@@ -5,13 +5,14 @@ from collections.abc import Mapping
 
 from quorate.cluster.loading import load
 from quorate.cluster.model import REGION, Cluster
-from quorate.converge import plan, steps
+from quorate.converge import plan
+from quorate.converge.plan import steps
 from quorate.credentials.keyring import KeyRing
 from quorate.design import work_out
 from quorate.design.model import Design
 from quorate.hosts.facts import CommandOutput, FileState, HostState, KeysState, Revisions, SqlState, UnitState
+from quorate.services.parts import Account
 from quorate.steps.data.databases import PLUGIN, password_hash
-from quorate.steps.data.identity import PROJECT
 from quorate.steps.step import Phase, Step
 
 from .settled import MONITOR
@@ -43,10 +44,10 @@ def settled() -> dict[str, HostState]:
         endpoints=frozenset(
             (each.name, interface, REGION, url) for each in DESIGN.endpoints for interface, url in each.urls.items()
         ),
-        projects=frozenset({"admin", PROJECT}),
+        projects=frozenset({"admin", Account.project}),
         roles=frozenset(
             {("admin", "admin", "admin")}
-            | {(account.name, PROJECT, role) for account in DESIGN.accounts for role in account.roles}
+            | {(account.name, Account.project, role) for account in DESIGN.accounts for role in account.roles}
         ),
     )
     return {name: _host(name, sql if name == "ctl1" else None) for name in DESIGN.hosts}

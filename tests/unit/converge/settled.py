@@ -8,7 +8,7 @@ from lxml import etree
 
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
-from quorate.converge import steps
+from quorate.converge.plan import steps
 from quorate.design import Design, cib, work_out
 from quorate.hosts import CommandFailed, Result
 from quorate.hosts.facts import (

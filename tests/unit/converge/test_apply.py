@@ -7,12 +7,14 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from quorate.converge import Converging, HostsFailed, Obstructed, Phase, StepFailed, apply
+from quorate.converge import Converging, Phase, apply
+from quorate.converge.apply import HostsFailed, StepFailed
 from quorate.errors import HostError
 from quorate.hosts import Hosts, NewFile, Unreachable
 from quorate.hosts.facts import HostState, Request
 from quorate.progress import Say, Silent
 from quorate.steps.host.files import WriteFile
+from quorate.steps.obstacle import Obstructed
 from quorate.steps.step import Step, View
 
 from .settled import CLUSTER, DESIGN, settled, spoilt

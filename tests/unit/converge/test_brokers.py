@@ -3,7 +3,7 @@
 import asyncio
 
 from quorate.cluster.loading import load
-from quorate.converge import steps
+from quorate.converge.plan import steps
 from quorate.design import work_out
 from quorate.hosts.facts import HostState
 from quorate.steps.data.brokers import RemoveStreams

@@ -9,8 +9,8 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import obstacles, steps
-from quorate.converge.plan import differing
+from quorate.converge import obstacles
+from quorate.converge.plan import differing, steps
 from quorate.design import Design, cib, work_out
 from quorate.hosts import Result
 from quorate.hosts.facts import CommandOutput, DrbdState, HostState, Lvm

@@ -8,18 +8,19 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import consequences, obstacles, plan, steps
+from quorate.converge import consequences, obstacles, plan
+from quorate.converge.plan import steps
 from quorate.design import cib as design_cib
 from quorate.design import work_out
 from quorate.design.model import Design
 from quorate.hosts.facts import CommandOutput, FileState, HostState, Revisions, SqlState
 from quorate.services import image
 from quorate.services.messaging import rabbitmq
+from quorate.services.parts import Account
 from quorate.steps.data import migrations
 from quorate.steps.data.brokers import SetPassword
 from quorate.steps.data.databases import PLUGIN, password_hash
 from quorate.steps.data.first import ChooseFirst
-from quorate.steps.data.identity import PROJECT
 from quorate.steps.data.migrations import Migrate, RegisterCell
 from quorate.steps.pacemaker import restarts, staging
 from quorate.steps.pacemaker.cluster import Configure
@@ -71,7 +72,7 @@ SCHEMAS = "cluster: create databases and their accounts"
         (
             {
                 "roles": frozenset(
-                    {("admin", "admin", "admin"), *(("glance", PROJECT, each) for each in ("service", "admin"))}
+                    {("admin", "admin", "admin"), *(("glance", Account.project, each) for each in ("service", "admin"))}
                 )
             },
             "(account glance doesn't need the role admin)",

@@ -7,10 +7,10 @@ from tests.unit.node.test_inspect import loop
 from typer.testing import CliRunner
 
 from quorate.cli.main import commands
-from quorate.converge import Obstructed
 from quorate.hosts import Endpoint, Hosts, bare
 from quorate.hosts.facts import Request
 from quorate.hosts.inspection import inspect_host
+from quorate.steps.obstacle import Obstructed
 
 from .test_compute_nodes import CLUSTER, FILE
 

@@ -8,7 +8,8 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import plan, steps
+from quorate.converge import plan
+from quorate.converge.plan import steps
 from quorate.design import cib as design_cib
 from quorate.design import work_out
 from quorate.design.firewall import RULES, UNIT

@@ -11,7 +11,8 @@ import pytest
 from lxml import etree
 
 from quorate.cluster.loading import load
-from quorate.converge import obstacles, plan, steps
+from quorate.converge import obstacles, plan
+from quorate.converge.plan import steps
 from quorate.design import cib, work_out
 from quorate.hosts import CommandFailed, Result
 from quorate.hosts.facts import CommandOutput, FileState, HostState, Request

@@ -22,7 +22,7 @@ from quorate import node
 from quorate.cluster.keys import schema_bmc
 from quorate.cluster.loading import load
 from quorate.cluster.twins.twin_bmcs import lab_outlet
-from quorate.converge import steps
+from quorate.converge.plan import steps
 from quorate.design import cib, evacuation, work_out
 from quorate.errors import Refused
 from quorate.hosts.facts import CommandOutput

@@ -21,7 +21,6 @@ from quorate.services.openstack import memcached
 from quorate.services.openstack.programs import FOURTH_PROCESSOR
 from quorate.services.parts import Order, Reach, Secret
 from quorate.services.registry import CACHE_USERS
-from quorate.steps.pacemaker import managed
 
 from .blueprints import ALL, clones, part, text
 
@@ -409,7 +408,7 @@ def test_a_changed_file_restarts_all_programs_that_read_it(whole: Cluster) -> No
         assert files["/etc/nova/nova.conf"].restarts == nova
     design = work_out(whole)
     for unit in nova:
-        assert "/etc/nova/nova.conf" in managed.files_of(unit, "ctl1", design)
+        assert "/etc/nova/nova.conf" in design.hosts["ctl1"].files_of(unit)
 
 
 def test_uwsgi_accepts_its_configuration(whole: Cluster, tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""The first broker of a new RabbitMQ cluster, the password of the brokers' account, and unused streams."""
+"""The password of the brokers' account, and unused streams."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -10,17 +10,11 @@ from quorate.hosts import Hosts
 from quorate.hosts.facts import Login, Request
 from quorate.progress import Say
 from quorate.services.messaging import rabbitmq
-from quorate.steps.data.first import ChooseFirst
 from quorate.steps.step import ClusterStep, Phase, View
 
 CHANGE_TIMEOUT = 120.0
 FAN_OUT = "_fanout"
 """The end of the names that oslo.messaging gives to such streams."""
-
-
-def choose_first(hosts: tuple[str, ...]) -> ChooseFirst:
-    """The step that chooses the first broker (`node/units/find_peer.py`)."""
-    return ChooseFirst("broker", hosts, rabbitmq.MARK, rabbitmq.BEGINS)
 
 
 @dataclass(frozen=True)

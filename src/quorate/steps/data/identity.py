@@ -25,7 +25,6 @@ from quorate.services.parts import Account, Endpoint, Schema
 from quorate.steps.data import databases
 from quorate.steps.step import ClusterStep, Phase, View
 
-PROJECT = Account.project
 GRANTED = ("service", "admin", READER)
 """The roles that `apply` grants to accounts, and takes back. Others stay."""
 

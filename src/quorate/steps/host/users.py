@@ -44,14 +44,6 @@ USERS = (
 
 
 @dataclass(frozen=True)
-class Numbers:
-    """The numbers of a user and its group on all hosts of a volume."""
-
-    user: int
-    group: int
-
-
-@dataclass(frozen=True)
 class CreateUser:
     """One user on one host."""
 
@@ -72,16 +64,17 @@ class CreateUser:
         """Due if the user is missing and no obstacle prevents a common number."""
         if self.user.name in view[self.host].numbers.users or list(obstacles([self], view)):
             return None
-        numbers = common_numbers(self.user, self.volume.hosts, view)
-        group = "" if numbers.group == numbers.user else f" and the GID {numbers.group}"
-        return f"missing; gets the UID {numbers.user}{group}"
+        uid, gid = common_numbers(self.user, self.volume.hosts, view)
+        group = "" if gid == uid else f" and the GID {gid}"
+        return f"missing; gets the UID {uid}{group}"
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Creates the group, if it is missing, and the user with a locked password."""
-        host, numbers, user = await hosts.host(self.host), common_numbers(self.user, self.volume.hosts, view), self.user
+        host, user = await hosts.host(self.host), self.user
+        uid, gid = common_numbers(user, self.volume.hosts, view)
         if user.name not in view[self.host].numbers.groups:
-            await host.run("groupadd", "--system", "--gid", str(numbers.group), "--", user.name)
-        identity = ("--uid", str(numbers.user), "--gid", str(numbers.group), "--comment", user.comment)
+            await host.run("groupadd", "--system", "--gid", str(gid), "--", user.name)
+        identity = ("--uid", str(uid), "--gid", str(gid), "--comment", user.comment)
         place = ("--home-dir", user.home, "--no-create-home", "--shell", user.shell)
         await host.run("useradd", "--system", *identity, *place, "--", user.name)
 
@@ -97,7 +90,7 @@ def steps(volumes: Sequence[Volume]) -> Iterator[CreateUser]:
                 yield CreateUser(host, known[name], volume)
 
 
-def common_numbers(user: User, hosts: Sequence[str], view: View) -> Numbers:
+def common_numbers(user: User, hosts: Sequence[str], view: View) -> tuple[int, int]:
     """The numbers that the user and its group have on any host, or new ones that are free on all."""
     user_numbers, group_numbers = _existing("user", user, hosts, view), _existing("group", user, hosts, view)
     free = next(
@@ -110,7 +103,7 @@ def common_numbers(user: User, hosts: Sequence[str], view: View) -> Numbers:
             for host in hosts
         )
     )
-    return Numbers(next(iter(user_numbers.values()), free), next(iter(group_numbers.values()), free))
+    return next(iter(user_numbers.values()), free), next(iter(group_numbers.values()), free)
 
 
 def obstacles(all_steps: Sequence[CreateUser], view: View) -> Iterator[Obstacle]:
@@ -118,9 +111,9 @@ def obstacles(all_steps: Sequence[CreateUser], view: View) -> Iterator[Obstacle]
     for user, volume in {(step.user.name, step.volume.name): (step.user, step.volume) for step in all_steps}.values():
         if not all(view[host].python for host in volume.hosts):
             continue
-        wanted = common_numbers(user, volume.hosts, view)
-        yield from _conflicts("user", user, wanted.user, volume, view)
-        yield from _conflicts("group", user, wanted.group, volume, view)
+        uid, gid = common_numbers(user, volume.hosts, view)
+        yield from _conflicts("user", user, uid, volume, view)
+        yield from _conflicts("group", user, gid, volume, view)
 
 
 def _conflicts(kind: Kind, user: User, number: int, volume: Volume, view: View) -> Iterator[Obstacle]:

@@ -11,7 +11,7 @@ from quorate.design.model import Design
 from quorate.design.successors import with_successors
 from quorate.errors import HostError, Refused
 from quorate.hosts import CommandFailed, Host, Hosts, pacemaker
-from quorate.hosts.facts import HostState, Request
+from quorate.hosts.facts import Request
 from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.pacemaker import COROSYNC, DAEMONS, PACEMAKER
@@ -146,7 +146,7 @@ class WaitForQuorum(ClusterStep):
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Inspects the hosts until nothing is missing."""
         async for patience in Patience(FORM_TIMEOUT):
-            if (missing := self.differs(await _inspect(hosts, self.hosts))) is None:
+            if (missing := self.differs(states_of(await inspect_hosts(hosts, self.requests())))) is None:
                 return
             patience.saw(missing)
         raise HostError(
@@ -286,8 +286,3 @@ def _elements(root: Element) -> dict[str, bytes]:
     found = [each for each in root.iterfind("configuration/*/*[@id]") if each.tag != "cluster_property_set"]
     found += root.iterfind("configuration/crm_config/cluster_property_set/nvpair")
     return {str(each.get("id")): etree.tostring(each, method="c14n") for each in found}
-
-
-async def _inspect(hosts: Hosts, names: tuple[str, ...]) -> dict[str, HostState]:
-    """The state of the hosts that answer."""
-    return states_of(await inspect_hosts(hosts, dict.fromkeys(names, pacemaker.STATUS_AND_CIB)))

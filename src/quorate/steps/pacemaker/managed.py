@@ -112,11 +112,6 @@ def unread_files(unit: str, paths: tuple[str, ...], state: HostState) -> list[st
     return [path for path in paths if (file := state.files.get(path)) and file.written > since]
 
 
-def files_of(unit: str, host: str, design: Design) -> tuple[str, ...]:
-    """The files of a host that a unit reads."""
-    return design.hosts[host].files_of(unit)
-
-
 def _is_generated(piece: str | Secret) -> bool:
     """Whether Quorate generated this secret, and so changes it where it is accepted. A site's own secrets differ, and a
     certificate stays valid when it is renewed.
@@ -138,7 +133,7 @@ def managed(design: Design) -> Iterator[Managed]:
         unit = resource.primitive.parameters.get("unit")
         if unit is None:
             continue
-        paths = {host: found for host in design.hosts if (found := files_of(unit, host, design))}
+        paths = {name: found for name, host in design.hosts.items() if (found := host.files_of(unit))}
         if paths:
             is_cloned = isinstance(resource, Clone) and len(paths) > 1 and resource.meta.get("clone-max") != "1"
             primitive = resource.primitive.id
