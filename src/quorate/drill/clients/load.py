@@ -17,6 +17,7 @@ import os
 import signal
 import sys
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol, TypeVar
@@ -134,6 +135,7 @@ async def run(client: Client, name: str, config: Config) -> None:
 C = TypeVar("C", bound=Config)
 
 
-def configuration(type_: type[C]) -> C:
-    """Reads the configuration from the file in the first argument."""
-    return type_(**json.loads(Path(sys.argv[1]).read_text()))
+def main(name: str, client: Callable[[C], Client], configuration: type[C]) -> None:
+    """Runs a probe's process, with the configuration from the file in the first argument."""
+    config = configuration(**json.loads(Path(sys.argv[1]).read_text()))
+    asyncio.run(run(client(config), name, config))

@@ -8,30 +8,32 @@ only. That way the process starts quickly.
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Protocol
+from typing import TYPE_CHECKING
 
-from quorate.design.model import ServiceDesign
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Config
-from quorate.hosts import Host
+
+if TYPE_CHECKING:
+    from quorate.design.model import ServiceDesign
+    from quorate.hosts import Host
 
 
 @dataclass(frozen=True)
 class ProbeContext:
     """The service that a probe uses, and the drill's data for it."""
 
-    service: ServiceDesign
+    service: "ServiceDesign"
     name: str
     """A name, unique to the drill, for all objects that the probe creates: a letter, then letters, digits and `_`."""
     folder: Path
     """The drill's folder."""
-    active_host: Callable[[], Awaitable[Host]]
+    active_host: Callable[[], Awaitable["Host"]]
     """Returns the active node of the service. Raises HostError if there is none."""
     secret: Callable[[str], str]
     """Returns a secret of the site by its name."""
     authority: Path
     """The file with the CA certificates that TLS clients trust."""
-    services: Mapping[str, ServiceDesign]
+    services: Mapping[str, "ServiceDesign"]
     """All services of the design, for a probe that needs another one, such as Identity for a token."""
     internal_authority: Path = Path()
     """The file with the CA of the database's certificate."""
@@ -44,8 +46,8 @@ class ProbeContext:
         return self.folder / f"{self.service.name}.tsv"
 
 
-class Probe(Protocol):
-    """The drill's part of a probe. All methods except `config` may raise HostError."""
+class Probe:
+    """The base class for the drill's part of a probe. All methods except `config` may raise HostError."""
 
     module: str
     """The module for `python -m`."""
@@ -58,22 +60,22 @@ class Probe(Protocol):
     writes: bool
     """Whether its operations leave data in the service that can be read back."""
 
+    def __init__(self, context: ProbeContext) -> None:
+        self._context = context
+
     def config(self, rate: float) -> Config:
         """The configuration of the process. Its `output` is the `record` of the context."""
-        ...
+        raise NotImplementedError
 
     async def prepare(self) -> None:
         """Creates the schema, queue or domain for the test data, or checks that the service answers."""
-        ...
 
     async def read_back(self) -> Found:
         """Reads all test data. Called after the process has ended, for each replica while it is active."""
-        ...
+        return Found(())
 
     async def revoke_access(self) -> None:
         """Removes accounts and other access after every drill. May be called again."""
-        ...
 
     async def erase(self) -> None:
         """Deletes the test data. Not called after a failed drill, where it helps to find the cause."""
-        ...

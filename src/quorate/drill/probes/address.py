@@ -16,16 +16,12 @@ import struct
 from dataclasses import dataclass
 from ipaddress import IPv4Address
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from quorate.drill.clients import holders, load
 from quorate.drill.clients.holders import Answer
-from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
+from quorate.drill.clients.probe import Probe
 from quorate.drill.clients.record import Outcome, Write
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
 
 ROUTES = Path("/proc/self/net/route")
 """The routes of this process's network namespace; proc(5)."""
@@ -162,13 +158,10 @@ class Client:
         os.close(self._file)
 
 
-class Address:
-    """The drill's part."""
+class Address(Probe):
+    """The drill's part. It has neither an account nor test data."""
 
     module, what, rate, rate_alone, writes = __name__, "connections", 4.0, 4.0, False
-
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context = context
 
     @property
     def heard(self) -> Path:
@@ -186,20 +179,6 @@ class Address:
             rate=rate,
         )
 
-    async def prepare(self) -> None:
-        """Nothing to prepare."""
-
-    async def read_back(self) -> Found:
-        """There is no test data."""
-        return Found(())
-
-    async def revoke_access(self) -> None:
-        """There is no account."""
-
-    async def erase(self) -> None:
-        """There is no test data."""
-
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "address", config))
+    load.main("address", Client, Config)

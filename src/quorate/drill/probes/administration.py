@@ -4,24 +4,18 @@ import json
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
+from quorate.drill.clients.probe import Probe
 from quorate.drill.probes.rest import ADMIN
 from quorate.errors import HostError
 from quorate.openstack_api import Failed
 from quorate.progress import Silent
 
 if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
     from quorate.openstack_api.client import Cloud
 
 
-class Administration:
-    """A base class. It sends each request once, and raises HostError if that fails."""
-
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context = context
-
-    async def revoke_access(self) -> None:
-        """Nothing to remove: the probe uses the administrator's account."""
+class Administration(Probe):
+    """A base class. It sends each request once, as the administrator, and raises HostError if that fails."""
 
     @cached_property
     def _cloud(self) -> "Cloud":

@@ -13,18 +13,15 @@ import os
 from collections import Counter
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import httpx
 
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
+from quorate.drill.clients.probe import Probe, ProbeContext
 from quorate.drill.clients.record import Outcome, Write
 from quorate.errors import HostError
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
 
 BLOCKS = "/cgi-bin/blocks.sh"
 RECENT = 4000
@@ -98,13 +95,14 @@ class Client:
             self._trouble = f"the server doesn't answer: {error!r}"
 
 
-class BlockStorage:
-    """The drill's part. The server stays as it is, so there is nothing to create or delete."""
+class BlockStorage(Probe):
+    """The drill's part. The server overwrites its own blocks, so there is nothing to create or delete."""
 
     module, what, rate, rate_alone, writes = __name__, "blocks", 1.0, 1.0, True
 
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context, self._url = context, f"http://{context.server}"
+    def __init__(self, context: ProbeContext) -> None:
+        super().__init__(context)
+        self._url = f"http://{context.server}"
         self._failed = self._written = 0
 
     @property
@@ -135,12 +133,6 @@ class BlockStorage:
         # The server overwrites its oldest blocks after an hour.
         return Found([operation for operation, block in pairs if block in held or block < oldest], wrong=tuple(wrong))
 
-    async def revoke_access(self) -> None:
-        """There is no account."""
-
-    async def erase(self) -> None:
-        """The server overwrites its blocks."""
-
     async def _ask(self, path: str) -> httpx.Response:
         """Sends a request to the server. Raises HostError."""
         try:
@@ -151,5 +143,4 @@ class BlockStorage:
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "block-storage", config))
+    load.main("block-storage", Client, Config)

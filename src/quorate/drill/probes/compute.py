@@ -6,7 +6,6 @@ takes no processor time on any node, and no quota limits it.
 A busy Nova takes many seconds for a request. So this probe is slow, and sends few requests at a time.
 """
 
-import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass
 
@@ -84,5 +83,4 @@ class Compute(Administration):
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "compute", config))
+    load.main("compute", Client, Config)

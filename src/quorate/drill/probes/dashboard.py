@@ -4,13 +4,13 @@ Sessions are the only data that Horizon stores. The process saves their cookies 
 0600. After the fault the drill opens a page with each cookie, and then deletes the file.
 """
 
-import asyncio
+import contextlib
 import json
 import os
 import ssl
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 import httpx
@@ -18,13 +18,11 @@ import httpx
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
+from quorate.drill.clients.probe import Probe, ProbeContext
 from quorate.drill.clients.record import Outcome, Write
 from quorate.drill.probes import rest
 from quorate.drill.probes.rest import NOT_SENT
 from quorate.errors import HostError
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
 
 LOGIN, LOGOUT, PRIVATE = "/auth/login/", "/auth/logout/", "/identity/"
 """The log-in form, the end of a session, and a page that needs one."""
@@ -97,13 +95,13 @@ class Client:
         os.close(self._sessions)
 
 
-class Dashboard:
+class Dashboard(Probe):
     """The drill's part. It opens a page with each session."""
 
     module, what, rate, rate_alone, writes = __name__, "sessions", 0.5, 1.0, True
 
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context = context
+    def __init__(self, context: ProbeContext) -> None:
+        super().__init__(context)
         self._url = rest.url(context.service)
         self._sessions = context.folder / "dashboard.sessions"
 
@@ -113,25 +111,19 @@ class Dashboard:
 
     async def prepare(self) -> None:
         """Checks that the service answers."""
-        async with self._browser() as browser:
-            try:
-                (await browser.get(LOGIN)).raise_for_status()
-            except httpx.HTTPError as error:
-                raise HostError(repr(error), where=self._url) from error
+        with self._as_host_error():
+            (await self._get(LOGIN)).raise_for_status()
 
     async def read_back(self) -> Found:
         """The numbers of all sessions that are still valid."""
         sessions = _read(self._sessions)
 
         async def is_valid(cookie: str) -> bool:
-            async with self._browser() as browser:  # a new client, because each answer sets cookies
-                answer = await browser.get(PRIVATE, headers={"Cookie": f"{SESSION}={cookie}"})
+            answer = await self._get(PRIVATE, cookie)
             return LOGIN not in urlsplit(answer.headers.get("Location", "")).path and answer.status_code < 400
 
-        try:
+        with self._as_host_error():
             valid = await rest.bounded(*(is_valid(cookie) for _, cookie in sessions))
-        except httpx.HTTPError as error:
-            raise HostError(repr(error), where=self._url) from error
         return Found([number for (number, _), still_valid in zip(sessions, valid, strict=True) if still_valid])
 
     async def revoke_access(self) -> None:
@@ -140,18 +132,20 @@ class Dashboard:
 
     async def erase(self) -> None:
         """Logs out, which deletes the sessions."""
+        with self._as_host_error():
+            await rest.bounded(*(self._get(LOGOUT, cookie) for _, cookie in _read(self._sessions)))
 
-        async def log_out(cookie: str) -> None:
-            async with self._browser() as browser:
-                await browser.get(LOGOUT, headers={"Cookie": f"{SESSION}={cookie}"})
+    async def _get(self, path: str, cookie: str | None = None) -> httpx.Response:
+        """Uses a new client, because each answer sets cookies."""
+        async with client(self._url, str(self._context.authority), DRILL_TIMEOUT) as browser:
+            return await browser.get(path, headers=None if cookie is None else {"Cookie": f"{SESSION}={cookie}"})
 
+    @contextlib.contextmanager
+    def _as_host_error(self) -> Iterator[None]:
         try:
-            await rest.bounded(*(log_out(cookie) for _, cookie in _read(self._sessions)))
+            yield
         except httpx.HTTPError as error:
             raise HostError(repr(error), where=self._url) from error
-
-    def _browser(self) -> httpx.AsyncClient:
-        return client(self._url, str(self._context.authority), DRILL_TIMEOUT)
 
 
 def _read(file: Path) -> list[tuple[int, str]]:
@@ -159,5 +153,4 @@ def _read(file: Path) -> list[tuple[int, str]]:
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "dashboard", config))
+    load.main("dashboard", Client, Config)

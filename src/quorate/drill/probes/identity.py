@@ -4,7 +4,6 @@ It doesn't create projects. Keystone records a revocation event for each deleted
 validates a token (keystone/revoke/core.py). So drills would slow down every token for hours.
 """
 
-import asyncio
 import json
 from dataclasses import dataclass
 
@@ -71,5 +70,4 @@ class Identity(Administration):
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "identity", config))
+    load.main("identity", Client, Config)

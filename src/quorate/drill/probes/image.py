@@ -4,7 +4,6 @@ The upload decides whether the operation is acknowledged. A failed download is r
 interrupted upload leaves an image without data, which doesn't count as found.
 """
 
-import asyncio
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -112,5 +111,4 @@ class Image(Administration):
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "image", config))
+    load.main("image", Client, Config)

@@ -20,7 +20,6 @@ import logging
 import ssl
 from collections.abc import AsyncIterator, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 import aiormq
@@ -30,11 +29,9 @@ from aiormq.exceptions import AMQPError, DeliveryError, PublishError
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
+from quorate.drill.clients.probe import Probe
 from quorate.drill.clients.record import Outcome, Write
 from quorate.errors import HostError
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
 
 # aiormq logs each failed attempt, ten lines a second. The record has the reasons.
 logging.getLogger("aiormq").setLevel(logging.CRITICAL)
@@ -324,13 +321,10 @@ async def _channel(config: Config) -> AsyncIterator[AbstractChannel]:
     raise HostError(f"no broker accepts a connection: {reason}", where="messaging")
 
 
-class Messaging:
-    """The drill's part: a queue for this drill, and the messages in it."""
+class Messaging(Probe):
+    """The drill's part: a queue for this drill, and the messages in it. It uses the services' account."""
 
     module, what, rate, rate_alone, writes = __name__, "messages", 10.0, 100.0, True
-
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context = context
 
     def config(self, rate: float) -> Config:
         """See `Probe`."""
@@ -354,14 +348,10 @@ class Messaging:
         """All messages, in the queue's order."""
         return await drain(self.config(self.rate))
 
-    async def revoke_access(self) -> None:
-        """Nothing to remove: the probe uses the services' account."""
-
     async def erase(self) -> None:
         """Deletes the queue."""
         await delete(self.config(self.rate))
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "messaging", config))
+    load.main("messaging", Client, Config)

@@ -1,6 +1,5 @@
 """The Placement probe: each operation creates a trait with a number in its name, which is one row in the database."""
 
-import asyncio
 from dataclasses import dataclass
 
 from quorate.drill.clients import load
@@ -62,5 +61,4 @@ class Placement(Administration):
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "placement", config))
+    load.main("placement", Client, Config)

@@ -14,11 +14,11 @@ import httpx
 
 from quorate.drill.clients import load
 from quorate.drill.clients.load import Operation
+from quorate.drill.clients.probe import ProbeContext
 from quorate.drill.clients.record import Outcome, Write
 
 if TYPE_CHECKING:
     from quorate.design.model import ServiceDesign
-    from quorate.drill.clients.probe import ProbeContext
 
 CONNECT_TIMEOUT = 1.0
 """Seconds to establish TCP and TLS. No host answers while an address moves. A probe then tries again until its
@@ -61,7 +61,7 @@ def url(service: "ServiceDesign") -> str:
     return f"https://{service.address}:{service.port}"
 
 
-def common(context: "ProbeContext", rate: float) -> dict[str, Any]:
+def common(context: ProbeContext, rate: float) -> dict[str, Any]:
     """The fields of `Config`, to which a probe adds its own."""
     return {
         "url": url(context.service),

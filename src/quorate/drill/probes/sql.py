@@ -15,7 +15,6 @@ import secrets
 import ssl
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 import aiomysql
 import pymysql
@@ -23,12 +22,9 @@ import pymysql
 from quorate.drill.clients import load
 from quorate.drill.clients.ledger import Found
 from quorate.drill.clients.load import Operation
+from quorate.drill.clients.probe import Probe, ProbeContext
 from quorate.drill.clients.record import STALE, Outcome, Write
 from quorate.node.shared.mariadb import CLIENT
-
-if TYPE_CHECKING:
-    from quorate.drill.clients.probe import ProbeContext
-    from quorate.hosts import Host
 
 ACCOUNTS, OPENING = 100, 1_000_000
 """The number of accounts, and the initial balance of each. With many accounts, transfers rarely wait for each other."""
@@ -288,7 +284,7 @@ async def _transact(connection: aiomysql.Connection, packet: str) -> int:
     return int(seen)
 
 
-class Sql:
+class Sql(Probe):
     """The drill's part: a schema and an account for this drill, and the rows in it.
 
     It uses the `mariadb` client on the active node, over the Unix socket. SQL with the password is passed on standard
@@ -297,8 +293,9 @@ class Sql:
 
     module, what, rate, rate_alone, writes = __name__, "rows", 20.0, 100.0, True
 
-    def __init__(self, context: "ProbeContext") -> None:
-        self._context, self._name = context, context.name
+    def __init__(self, context: ProbeContext) -> None:
+        super().__init__(context)
+        self._name = context.name
         self._password = secrets.token_urlsafe(24)
         self._authority = ""
 
@@ -339,10 +336,9 @@ class Sql:
         await self._sql(f"DROP DATABASE IF EXISTS {self._name};")
 
     async def _sql(self, statements: str) -> str:
-        host: Host = await self._context.active_host()
+        host = await self._context.active_host()
         return (await host.run(*CLIENT, input=statements, timeout=120)).stdout
 
 
 if __name__ == "__main__":
-    config = load.configuration(Config)
-    asyncio.run(load.run(Client(config), "sql", config))
+    load.main("sql", Client, Config)
