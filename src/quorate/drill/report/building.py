@@ -25,11 +25,10 @@ _NUMBERS = re.compile(r"\[\s+(-?\d+(?:,\s+-?\d+)*)\s+\]")
 
 def build(verdict: Verdict, records: Mapping[str, Record], journals: Journals | None) -> Report:
     """The report of a drill. Services without a record have no `operations`; without journals there are no events."""
-    fields = {field.name: getattr(verdict, field.name) for field in dataclasses.fields(verdict)}
     until = max((w.ended for record in records.values() for w in record.writes), default=verdict.injected)
     return Report.model_validate(
         {
-            **{name: _plain(value) for name, value in fields.items()},
+            **dataclasses.asdict(verdict),
             "schema": SCHEMA,
             "made_by": MADE_BY,
             "run": Path(verdict.folder).name,
@@ -87,16 +86,13 @@ def save(report: Report, folder: Path) -> None:
 def text(report: Report) -> str:
     """The content of report.json: indented, with each column of numbers on one line."""
     document = json.dumps(report.model_dump(mode="json", by_alias=True), indent=2, ensure_ascii=False)
-    return (
-        _NUMBERS.sub(lambda found: f"[{','.join(found[1].split(','))}]".replace("\n", "").replace(" ", ""), document)
-        + "\n"
-    )
+    return _NUMBERS.sub(lambda found: f"[{found[1]}]".replace("\n", "").replace(" ", ""), document) + "\n"
 
 
 def _service(part: ServiceResult, verdict: Verdict, record: Record | None) -> dict[str, Any]:
     broken = part.broken(verdict.thorough)
     return {
-        **_plain(part),
+        **dataclasses.asdict(part),
         "kept": not broken,
         "broken": broken,
         "lost": part.holding.lost,
@@ -108,8 +104,4 @@ def _service(part: ServiceResult, verdict: Verdict, record: Record | None) -> di
 
 
 def _compared(prediction: ComparedForecast | ObservedRecovery | None) -> dict[str, Any] | None:
-    return {**_plain(prediction), "differences": prediction.differences} if prediction else None
-
-
-def _plain(value: Any) -> Any:
-    return dataclasses.asdict(value) if dataclasses.is_dataclass(value) and not isinstance(value, type) else value
+    return {**dataclasses.asdict(prediction), "differences": prediction.differences} if prediction else None

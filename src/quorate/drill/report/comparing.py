@@ -96,30 +96,17 @@ def _of_kind(old: Kind, new: Kind) -> Iterable[Difference]:
     if not old.judged or not new.judged:
         yield Difference(old.fault, old.on, "", "drill", Change.NOT_COMPARED, len(old.judged), len(new.judged))
         return
-    yield _share(
-        old,
-        "",
-        [run.result is Result.BROKEN for run in old.judged],
-        [run.result is Result.BROKEN for run in new.judged],
-    )
+    yield _share(old, "", *([run.result is Result.BROKEN for run in kind.judged] for kind in (old, new)))
     for service in dict.fromkeys([*old.services, *new.services]):
-        before, after = _parts(old, service), _parts(new, service)
+        before, after = old.parts(service), new.parts(service)
         if not before or not after:
             yield Difference(old.fault, old.on, service, "drill", Change.NOT_COMPARED, len(before), len(after))
             continue
         spans = span(before), span(after)
         yield Difference(old.fault, old.on, service, "downtime", _of_spans(*spans), *spans)
         yield _share(old, service, [not part.kept for part in before], [not part.kept for part in after])
-        if not all(part.writes for part in (*before, *after)):
-            continue
-        yield _most(old, service, "lost", [part.lost for part in before], [part.lost for part in after])
-        yield _most(
-            old, service, "duplicated", [part.duplicated for part in before], [part.duplicated for part in after]
-        )
-
-
-def _parts(kind: Kind, service: str) -> list[Service]:
-    return [run.services[service] for run in kind.judged if service in run.services]
+        if all(part.writes for part in (*before, *after)):
+            yield from (_most(old, service, figure, before, after) for figure in ("lost", "duplicated"))
 
 
 def _of_spans(before: Span | None, after: Span | None) -> Change:
@@ -136,10 +123,9 @@ def _share(kind: Kind, service: str, before: Sequence[bool], after: Sequence[boo
     return Difference(kind.fault, kind.on, service, "not kept", change, sum(before), sum(after))
 
 
-def _most(
-    kind: Kind, service: str, figure: str, before: Sequence[int | None], after: Sequence[int | None]
-) -> Difference:
+def _most(kind: Kind, service: str, figure: str, *sides: Sequence[Service]) -> Difference:
     """Compares the worst drill of each side, if all of them have this figure."""
+    before, after = ([getattr(part, figure) for part in side] for side in sides)
     if None in before or None in after:
         return Difference(kind.fault, kind.on, service, figure, Change.NOT_COMPARED, None, None)
     worst = [max(filter(None, side), default=0) for side in (before, after)]

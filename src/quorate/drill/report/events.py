@@ -6,7 +6,6 @@ are only in journals.tsv.
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 
 from quorate.drill.audit import phases
 from quorate.drill.audit.fencing import PowerRequest
@@ -16,75 +15,44 @@ from quorate.drill.report.model import Event, EventKind
 TOGETHER = 2.0
 """Seconds within which equal messages of several nodes are one event."""
 
-
-@dataclass(frozen=True)
-class _Sign:
-    source: str
-    message: str
-    """A regular expression. `text` can contain its groups by number, and `node`, the journal's node."""
-    kind: EventKind
-    text: str
-
-
-_SIGNS = (
-    _Sign("corosync", r"A processor failed, forming new", EventKind.MEMBERSHIP, "token lost"),
-    _Sign("corosync", r"within the primary component and will provide", EventKind.QUORUM, "{node} has quorum"),
-    _Sign("corosync", r"within the non-primary component", EventKind.QUORUM, "{node} without quorum"),
-    _Sign("corosync", r"Corosync Cluster Engine .* starting up", EventKind.BOOT, "Corosync starts on {node}"),
-    _Sign("pacemakerd", r"Starting Pacemaker \d", EventKind.BOOT, "Pacemaker starts on {node}"),
-    _Sign("pacemakerd", r"(pacemaker-\w+)\[\d+\] (?:terminated|exited|was killed)", EventKind.FAILURE, "{1} ended"),
-    _Sign("pacemaker-controld", r"Node (\S+) state is now lost", EventKind.MEMBERSHIP, "{1} lost"),
-    _Sign("pacemaker-controld", r"Node (\S+) state is now member", EventKind.MEMBERSHIP, "{1} is member"),
-    _Sign(
-        "pacemaker-controld", r"Requesting fencing \((\w+)\) targeting node (\S+)", EventKind.FENCING, "{2} to fence"
+_RESULT = r"Result of {} operation for (\S+) on \S+: {}".format
+_DEVICE = r"drbd (\S+?)/\d+ drbd\d+: "
+_SIGNS = {
+    "corosync": (
+        (r"A processor failed, forming new", EventKind.MEMBERSHIP, "token lost"),
+        (r"within the primary component and will provide", EventKind.QUORUM, "{node} has quorum"),
+        (r"within the non-primary component", EventKind.QUORUM, "{node} without quorum"),
+        (r"Corosync Cluster Engine .* starting up", EventKind.BOOT, "Corosync starts on {node}"),
     ),
-    _Sign(
-        "pacemaker-controld",
-        phases.fenced_message(r"(\S+)"),
-        EventKind.FENCING,
-        "{1} fenced",
+    "pacemakerd": (
+        (r"Starting Pacemaker \d", EventKind.BOOT, "Pacemaker starts on {node}"),
+        (r"(pacemaker-\w+)\[\d+\] (?:terminated|exited|was killed)", EventKind.FAILURE, "{1} ended"),
     ),
-    _Sign("pacemaker-controld", r"Peer (\S+) was not terminated \(\w+\) by ", EventKind.FAILURE, "{1} not fenced"),
-    _Sign(
-        "pacemaker-controld", r"Result of promote operation for (\S+) on \S+: ok\b", EventKind.RESOURCE, "{1} promoted"
+    "pacemaker-controld": (
+        (r"Node (\S+) state is now lost", EventKind.MEMBERSHIP, "{1} lost"),
+        (r"Node (\S+) state is now member", EventKind.MEMBERSHIP, "{1} is member"),
+        (r"Requesting fencing \((\w+)\) targeting node (\S+)", EventKind.FENCING, "{2} to fence"),
+        (phases.fenced_message(r"(\S+)"), EventKind.FENCING, "{1} fenced"),
+        (r"Peer (\S+) was not terminated \(\w+\) by ", EventKind.FAILURE, "{1} not fenced"),
+        (_RESULT("promote", r"ok\b"), EventKind.RESOURCE, "{1} promoted"),
+        (_RESULT("demote", r"ok\b"), EventKind.RESOURCE, "{1} demoted"),
+        (_RESULT("start", r"ok\b"), EventKind.RESOURCE, "{1} started"),
+        (_RESULT("stop", r"ok\b"), EventKind.RESOURCE, "{1} stopped"),
+        (_RESULT("(promote|demote|start|stop)", r"(?!ok\b|cancelled)"), EventKind.FAILURE, "{2}: {1} failed"),
+        (_RESULT("monitor", r"(?!ok\b|promoted|cancelled)"), EventKind.FAILURE, "{1}: monitor failed"),
     ),
-    _Sign(
-        "pacemaker-controld", r"Result of demote operation for (\S+) on \S+: ok\b", EventKind.RESOURCE, "{1} demoted"
+    "kernel": (
+        (rf"{_DEVICE}.*\brole\( Secondary -> Primary", EventKind.REPLICATION, "{1}: primary {node}"),
+        (rf"{_DEVICE}.*\brole\( Primary -> Secondary", EventKind.REPLICATION, "{1}: {node} steps down"),
+        (rf"{_DEVICE}Split-Brain detected", EventKind.FAILURE, "{1}: split brain"),
+        (rf"{_DEVICE}Resync done", EventKind.REPLICATION, "{1}: in step again"),
+        (r"^Linux version ", EventKind.BOOT, "{node} boots"),
+        (r"Kernel panic|\bOops: |\bBUG: ", EventKind.FAILURE, "{node}: kernel panic"),
     ),
-    _Sign("pacemaker-controld", r"Result of start operation for (\S+) on \S+: ok\b", EventKind.RESOURCE, "{1} started"),
-    _Sign("pacemaker-controld", r"Result of stop operation for (\S+) on \S+: ok\b", EventKind.RESOURCE, "{1} stopped"),
-    _Sign(
-        "pacemaker-controld",
-        r"Result of (promote|demote|start|stop) operation for (\S+) on \S+: (?!ok\b|cancelled)",
-        EventKind.FAILURE,
-        "{2}: {1} failed",
-    ),
-    _Sign(
-        "pacemaker-controld",
-        r"Result of monitor operation for (\S+) on \S+: (?!ok\b|promoted|cancelled)",
-        EventKind.FAILURE,
-        "{1}: monitor failed",
-    ),
-    _Sign(
-        "kernel",
-        r"drbd (\S+?)/\d+ drbd\d+: .*\brole\( Secondary -> Primary",
-        EventKind.REPLICATION,
-        "{1}: primary {node}",
-    ),
-    _Sign(
-        "kernel",
-        r"drbd (\S+?)/\d+ drbd\d+: .*\brole\( Primary -> Secondary",
-        EventKind.REPLICATION,
-        "{1}: {node} steps down",
-    ),
-    _Sign("kernel", r"drbd (\S+?)/\d+ drbd\d+: Split-Brain detected", EventKind.FAILURE, "{1}: split brain"),
-    _Sign("kernel", r"drbd (\S+?)/\d+ drbd\d+: Resync done", EventKind.REPLICATION, "{1}: in step again"),
-    _Sign("kernel", r"^Linux version ", EventKind.BOOT, "{node} boots"),
-    _Sign("kernel", r"Kernel panic|\bOops: |\bBUG: ", EventKind.FAILURE, "{node}: kernel panic"),
-    _Sign("quorate-fence-peer", r"^(\S+): (\w+): ", EventKind.REPLICATION, "{1}: fence-peer: {2}"),
-)
-_BY_SOURCE = {source: [sign for sign in _SIGNS if sign.source == source] for source in {s.source for s in _SIGNS}}
-_COMPILED = {sign.message: re.compile(sign.message, re.IGNORECASE) for sign in _SIGNS}
+    "quorate-fence-peer": ((r"^(\S+): (\w+): ", EventKind.REPLICATION, "{1}: fence-peer: {2}"),),
+}
+"""By source: a regular expression, and the event's kind and text. The text can contain the expression's groups by
+number, and `node`, the journal's node."""
 
 
 def events(
@@ -121,8 +89,7 @@ def events(
 
 def _of_journals(entries: Iterable[Entry]) -> Iterator[tuple[float, str, EventKind, str, str]]:
     for entry in entries:
-        for sign in _BY_SOURCE.get(entry.source, ()):
-            if found := _COMPILED[sign.message].search(entry.message):
-                text = sign.text.format("", *found.groups(), node=entry.node)
-                yield entry.time, entry.node, sign.kind, text, entry.message
+        for message, kind, text in _SIGNS.get(entry.source, ()):
+            if found := re.search(message, entry.message, re.IGNORECASE):
+                yield entry.time, entry.node, kind, text.format("", *found.groups(), node=entry.node), entry.message
                 break

@@ -18,9 +18,9 @@ class Distribution:
     mean: float
 
     @classmethod
-    def of(cls, values: Iterable[float]) -> "Distribution | None":
+    def of(cls, values: Iterable[float | None]) -> "Distribution | None":
         """None without any value."""
-        known = list(values)
+        known = [value for value in values if value is not None]
         if not known:
             return None
         return cls(len(known), min(known), statistics.median(known), max(known), statistics.fmean(known))
@@ -51,19 +51,22 @@ class Kind:
         """The services that were probed in any run."""
         return list(dict.fromkeys(name for run in self.runs for name in run.services))
 
+    def parts(self, service: str) -> list[Service]:
+        """The results of one service in all runs with a verdict."""
+        return [run.services[service] for run in self.judged if service in run.services]
+
     def figures(self, service: str, figure: Callable[[Service], float | None]) -> Distribution | None:
         """A figure of one service over all runs that have it."""
-        values = (figure(run.services[service]) for run in self.judged if service in run.services)
-        return Distribution.of(value for value in values if value is not None)
+        return Distribution.of(map(figure, self.parts(service)))
 
     @property
     def time_to_ready(self) -> Distribution | None:
         """Seconds until the cluster was ready again, over all runs in which that was in time."""
-        return Distribution.of(run.time_to_ready for run in self.judged if run.time_to_ready is not None)
+        return Distribution.of(run.time_to_ready for run in self.judged)
 
     def broken(self, service: str) -> int:
         """The number of runs in which the service was `broken`."""
-        return sum(not run.services[service].kept for run in self.judged if service in run.services)
+        return sum(not part.kept for part in self.parts(service))
 
 
 def kinds(reports: Iterable[Report]) -> list[Kind]:
@@ -76,10 +79,8 @@ def kinds(reports: Iterable[Report]) -> list[Kind]:
 
 def services(reports: Iterable[Report]) -> list[str]:
     """All services that were probed, in their start order as far as it is known."""
-    order: list[str] = []
-    for names in sorted((list(report.services) for report in reports), key=len, reverse=True):
-        order += [name for name in names if name not in order]
-    return order
+    longest_first = sorted((report.services for report in reports), key=len, reverse=True)
+    return list(dict.fromkeys(name for names in longest_first for name in names))
 
 
 def downtime(part: Service) -> float | None:

@@ -17,7 +17,7 @@ from jinja2 import Environment, FunctionLoader, StrictUndefined
 from markupsafe import Markup, escape
 
 from quorate.drill.report import history, wording
-from quorate.drill.report.history import Distribution, Kind
+from quorate.drill.report.history import Kind
 from quorate.drill.report.model import Report, Result, Service
 from quorate.drill.report.remarks import details, remarks
 from quorate.drill.report.timeline import HEIGHT, STRIP, WIDTH, Timeline, timeline
@@ -111,7 +111,7 @@ def _section(number: int, kind: Kind, names: Sequence[str], *, several_clusters:
 
 
 def _cell(kind: Kind, name: str) -> Cell:
-    parts = [run.services[name] for run in kind.judged if name in run.services]
+    parts = kind.parts(name)
     if not parts:
         return Cell(name, "none", "", "", "not probed")
     broken = kind.broken(name)
@@ -150,7 +150,7 @@ def _when(moment: float | None) -> str:
 
 
 def _mttr(kind: Kind, service: str) -> str:
-    figure: Distribution | None = kind.figures(service, lambda part: part.time_to_repair)
+    figure = kind.figures(service, lambda part: part.time_to_repair)
     return wording.NOTHING if figure is None else f"{figure.mean:.2f} s"
 
 

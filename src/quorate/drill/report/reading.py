@@ -51,15 +51,8 @@ def find(paths: Sequence[Path]) -> Found:
         else:
             reports.append(read(path))
     if not reports:
-        raise (
-            unread[0]
-            if unread
-            else InputError(
-                f"there is no {NAME}",
-                where=", ".join(map(str, paths)),
-                todo="`quorate drill` saves one for each drill in FILE.quorate/drills/",
-            )
-        )
+        todo = "`quorate drill` saves one for each drill in FILE.quorate/drills/"
+        raise unread[0] if unread else InputError(f"there is no {NAME}", where=", ".join(map(str, paths)), todo=todo)
     return Found(sorted(reports, key=lambda report: (report.injected or 0.0, report.run)), unread)
 
 

@@ -37,7 +37,7 @@ def _rows(kind: Kind) -> Iterable[tuple[str, ...]]:
         return
     nodes = dict.fromkeys(node for run in kind.judged if run.audit for node in run.audit.fenced)
     for name in kind.services:
-        runs = [run.services[name] for run in kind.judged if name in run.services and run.services[name].writes]
+        runs = [part for part in kind.parts(name) if part.writes]
         if not runs:
             continue
         lost = [run.lost for run in runs]

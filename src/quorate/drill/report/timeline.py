@@ -6,6 +6,7 @@ pixels. They are laid out in lanes for the narrowest plot. In a wider one positi
 they can't collide there either.
 """
 
+import itertools
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
@@ -29,6 +30,8 @@ SLOWEST, FASTEST = 1.0, 0.001
 LATER_OUTAGE = 1.0
 """Seconds after the fault. A service that still answered then survived the fault itself, and failed later."""
 RECORD = "the probe's record"
+STYLES = {"a": "served", "f": "unknown", "r": "refused", "u": "unknown"}
+"""By the letter of an outcome."""
 _IMPORTANCE = list(EventKind)
 
 
@@ -206,15 +209,14 @@ def _scale(drawn: Iterable[Operations]) -> tuple[int, int]:
 def _plot(report: Report, part: Service, operations: Operations, axis: Axis, scale: tuple[int, int]) -> Plot:
     low, high = scale
     cells: dict[str, set[tuple[int, int]]] = {"served": set(), "refused": set(), "unknown": set()}
-    styles = {"a": "served", "f": "unknown", "r": "refused", "u": "unknown"}
     for due, latency, outcome in zip(operations.due, operations.latency, operations.outcome, strict=True):
         decade = math.log10(max(latency / 1e6, 10.0**low))
         y = round((high - decade) / (high - low) * HEIGHT)
-        cells[styles[outcome]].add((round(axis.at(due / 1e6) / 100 * WIDTH), y))
+        cells[STYLES[outcome]].add((round(axis.at(due / 1e6) / 100 * WIDTH), y))
     return Plot(
         paths=[(style, _dots(found)) for style, found in cells.items() if found],
         bands=list(_bands(report, part, axis)),
-        errors=_errors(operations, axis, 1 / part.clients.rate),
+        errors=list(_errors(operations, axis, 1 / part.clients.rate)),
         decades=_decades(low, high),
     )
 
@@ -239,28 +241,20 @@ def _bands(report: Report, part: Service, axis: Axis) -> Iterable[Band]:
     if end is not None:
         yield _band(axis, 0.0, end, "fault", f"{until}: {end:.2f} s")
     if outage := part.clients.outage:
-        for gap in outage.others:
+        for gap in (*outage.others, outage.gap):
+            style, title = ("downtime", "downtime:") if gap is outage.gap else ("gap", "no answer for")
             end = axis.end if gap.end is None else gap.end - injected
-            yield _band(axis, gap.start - injected, end, "gap", f"no answer for {gap.seconds:.2f} s")
-        end = axis.end if outage.gap.end is None else outage.gap.end - injected
-        yield _band(axis, outage.gap.start - injected, end, "downtime", f"downtime: {outage.gap.seconds:.2f} s")
+            yield _band(axis, gap.start - injected, end, style, f"{title} {gap.seconds:.2f} s")
 
 
-def _errors(operations: Operations, axis: Axis, interval: float) -> list[Band]:
+def _errors(operations: Operations, axis: Axis, interval: float) -> Iterable[Band]:
     """A band for each run of failed operations with the same outcome."""
-    found: list[Band] = []
-    open_: tuple[str, float, float, int] | None = None
-    names = {"r": "refused", "u": "unknown", "f": "unknown"}
     columns = zip(operations.due, operations.outcome, strict=True)
-    for due, outcome in (*((due / 1e6, names.get(letter, "")) for due, letter in columns), (math.inf, "")):
-        if open_ and open_[0] != outcome:
-            style, start, end, count = open_
-            found.append(_band(axis, start, end, style, f"{count} {style}, {start:.2f} to {end:.2f} s"))
-            open_ = None
-        if outcome:
-            start, count = (open_[1], open_[3]) if open_ else (due, 0)
-            open_ = (outcome, start, due + interval, count + 1)
-    return found
+    for style, run in itertools.groupby(columns, key=lambda column: STYLES[column[1]]):
+        if style != "served":
+            times = [due / 1e6 for due, _ in run]
+            start, end = times[0], times[-1] + interval
+            yield _band(axis, start, end, style, f"{len(times)} {style}, {start:.2f} to {end:.2f} s")
 
 
 def _band(axis: Axis, start: float, end: float, style: str, title: str) -> Band:
