@@ -11,6 +11,7 @@ import pytest
 from quorate.cluster.loading import load
 from quorate.design import work_out
 from quorate.drill.audit.audit import Injection
+from quorate.drill.clients.probe import ProbeContext
 from quorate.drill.clients.record import Outcome, Record, Write
 from quorate.drill.faults import FAULTS, Tools
 from quorate.drill.faults.targets import Target
@@ -63,10 +64,7 @@ def test_diagnostics_include_the_compute_nodes_that_are_involved(tmp_path: Path)
 
 def test_the_server_has_a_row_with_its_own_objective() -> None:
     ordered = drill(FIRST)
-    context: Any = SimpleNamespace(
-        service=DESIGN.services["database"], name="drill", folder=Path("folder"), secret=str, authority=Path(),
-        internal_authority=Path(), services=DESIGN.services,
-    )  # fmt: skip
+    context = ProbeContext(DESIGN.services["database"], "drill", Path("folder"), None, str, Path(), DESIGN.services)
     probes = addresses.probes(ordered, {"database": context})
     config = probes[ROW].config(1.0)
     assert (config.host, config.port) == ("198.19.0.57", 80)

@@ -8,11 +8,10 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from quorate.design.model import Design, ServiceDesign
+from quorate.design.model import Design
 from quorate.drill.audit.journals import Entry
 from quorate.drill.faults.targets import Target
 from quorate.services.blocks import floating_address, replicated_filesystem
-from quorate.services.parts import Primitive
 
 KINDS = {
     replicated_filesystem.DRBD: ("promoted", "promote"),
@@ -64,7 +63,8 @@ def service_failure_signs(target: Target) -> Signs:
 def takeover_signs(design: Design, name: str) -> Signs:
     """The phases of a service's failover: one for each resource."""
     signs: dict[str, tuple[str, str]] = {}
-    for resource in _primitives(design, design.services[name]):
+    primitives = {resource.id: resource.primitive for resource in design.resources}
+    for resource in (primitives[id_] for id_ in design.services[name].resources):
         phase, operation = KINDS.get(resource.agent, (f"{name} answers", "start"))
         if phase in signs:
             phase = f"{resource.id} starts"
@@ -72,25 +72,20 @@ def takeover_signs(design: Design, name: str) -> Signs:
     return signs
 
 
-def completed(operation: str, resource: str) -> tuple[str, str]:
-    """The sign that an operation of a resource has succeeded. A clone's instance is logged as `ID` or `ID:NUMBER`."""
-    message = rf"Result of {operation} operation for {re.escape(resource)}(:\d+)? on \S+: (OK|ok)\b"
+def completed(operation: str, resource: str, node: str = r"\S+") -> tuple[str, str]:
+    """The sign that an operation has succeeded on a node, a regular expression. A clone is `ID` or `ID:NUMBER`."""
+    message = rf"Result of {operation} operation for {re.escape(resource)}(:\d+)? on {node}: (OK|ok)\b"
     return "pacemaker-controld", message
 
 
 def find(entries: Iterable[Entry], fault: float, signs: Signs) -> list[Phase]:
     """Finds the first message of each phase."""
     entries = list(entries)
-    return [_first(name, entries, fault, *sign) for name, sign in signs.items()]
+    return [first(name, entries, fault, *sign) for name, sign in signs.items()]
 
 
-def _primitives(design: Design, service: ServiceDesign) -> list[Primitive]:
-    """The primitives of a service's resources."""
-    known = {resource.id: resource.primitive for resource in design.resources}
-    return [known[id_] for id_ in service.resources]
-
-
-def _first(name: str, entries: Iterable[Entry], fault: float, source: str, message: str) -> Phase:
+def first(name: str, entries: Iterable[Entry], fault: float, source: str, message: str) -> Phase:
+    """Finds the first message of one phase."""
     for entry in entries:
         if entry.source == source and re.search(message, entry.message):
             return Phase(name, entry.time - fault, entry.node, entry.message)

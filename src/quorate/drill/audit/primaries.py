@@ -57,7 +57,10 @@ def reigns(
         end: the end of that period.
         frozen: changes from `frozen()`, for nodes whose BMCs can't be trusted.
     """
-    changes = [*frozen, *((entry.time, entry.node, found["new"]) for entry, found in _roles(entries, minor))]
+    changes = list(frozen)
+    for entry in entries:
+        if entry.source == "kernel" and (found := _ROLE.search(entry.message)) and int(found["minor"]) == minor:
+            changes.append((entry.time, entry.node, found["new"]))
     changes += [(time, node, "Off") for node, times in cuts.items() for time in times]
     since = dict.fromkeys(before, start)
     result = []
@@ -87,9 +90,3 @@ def frozen(entries: Iterable[Entry], volume: str, nodes: Collection[str]) -> lis
         for entry, found in matches
         if entry.source == "kernel" and found and found["volume"] == volume
     ]
-
-
-def _roles(entries: Iterable[Entry], minor: int) -> Iterable[tuple[Entry, re.Match[str]]]:
-    for entry in entries:
-        if entry.source == "kernel" and (found := _ROLE.search(entry.message)) and int(found["minor"]) == minor:
-            yield entry, found

@@ -5,7 +5,6 @@ These are the cluster's addresses that move, and the floating IP of the first se
 
 from collections.abc import Mapping
 from dataclasses import replace
-from functools import partial
 from ipaddress import IPv4Address
 
 from quorate.cluster.evacuation import SERVERS
@@ -21,7 +20,7 @@ from quorate.drill.prediction import expectation
 from quorate.drill.probes.address import Address
 from quorate.drill.server import first
 from quorate.drill.server.first import FirstServer
-from quorate.drill.spec import Drill, active_host
+from quorate.drill.spec import Drill
 from quorate.live.state import State
 from quorate.services import front, network
 from quorate.services.blocks import floating_address
@@ -70,12 +69,12 @@ def probes(drill: Drill, like: Mapping[str, ProbeContext]) -> Mapping[str, Addre
     if (public := drill.cluster.public_front) and (api := probed.get(str(drill.cluster.front.ip))):
         probed[str(public.ip)] = api
     found = {
-        name: Address(_place(drill, service, probed[str(service.address)]))
+        name: Address(replace(probed[str(service.address)], service=service))
         for name, service in addresses(drill.design).items()
         if str(service.address) in probed
     }
     if drill.server and not drill.fault.total_loss:
-        found[first.ROW] = Address(_place(drill, _service(drill.server), next(iter(like.values()))))
+        found[first.ROW] = Address(replace(next(iter(like.values())), service=_service(drill.server)))
     return found
 
 
@@ -88,19 +87,6 @@ def _service(server: FirstServer) -> ServiceDesign:
         resources=(),
         active_resource="",
         volume=None,
-    )
-
-
-def _place(drill: Drill, address: ServiceDesign, like: ProbeContext) -> ProbeContext:
-    return ProbeContext(
-        service=address,
-        name=like.name,
-        folder=like.folder,
-        active_host=partial(active_host, drill, like.service.name),
-        secret=like.secret,
-        authority=like.authority,
-        internal_authority=like.internal_authority,
-        services=like.services,
     )
 
 

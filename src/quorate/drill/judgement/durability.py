@@ -1,6 +1,6 @@
 """The search for every acknowledged write after a drill, on both replicas of a volume."""
 
-from collections.abc import Callable, Coroutine, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from quorate import live
@@ -88,11 +88,14 @@ async def check(
     verified: dict[str, Verify] = {}
 
     async def search(name: str) -> None:
-        with progress.phase(f"Searching {name} for all acknowledged {probes[name].what}") as say:
-            host = await active_host(drill, name)
-            compared = ledger.compare(records[name], await probes[name].read_back())
-            found[name][host.name] = compared
-            say(f"{name} on {host.name}: {compared.acknowledged} acknowledged, {len(compared.lost)} lost")
+        try:
+            with progress.phase(f"Searching {name} for all acknowledged {probes[name].what}") as say:
+                host = await active_host(drill, name)
+                compared = ledger.compare(records[name], await probes[name].read_back())
+                found[name][host.name] = compared
+                say(f"{name} on {host.name}: {compared.acknowledged} acknowledged, {len(compared.lost)} lost")
+        except HostError as error:  # a service that doesn't answer is a problem of its own; the others are searched
+            problems.append(f"{name} could not be searched for acknowledged writes: {error}")
 
     async def switch_over(name: str, to: str) -> None:
         with progress.phase(f"Planned switch-over of {name} to {to}") as say:
@@ -110,14 +113,14 @@ async def check(
         unmet = live.unmet(drill.design, await live.read(drill.hosts, drill.design))
         problems.extend(sentence.rstrip(".") for sentence in unmet)
     for name in probes:
-        await _tolerant(search(name), name, problems)
+        await search(name)
     for name in probes if settled.ready and drill.thorough else ():
         for volume in drill.design.volumes:
             if volume.name == drill.design.services[name].volume:
                 here = next(iter(found[name]), volume.hosts[0])
                 other = next(host for host in volume.hosts if host != here)
                 await switch_over(name, other)
-                await _tolerant(search(name), name, problems)
+                await search(name)
                 with progress.phase(f"Comparing both replicas of {name} block by block"):
                     verified[name] = await replicas.verify(await drill.hosts.host(other), volume)
     holdings = {name: Holding(_replica_nodes(drill, name), found[name], verified.get(name)) for name in probes}
@@ -127,11 +130,3 @@ async def check(
 def _replica_nodes(drill: Drill, name: str) -> tuple[str, ...]:
     volume = drill.design.services[name].volume
     return next((each.hosts for each in drill.design.volumes if each.name == volume), ())
-
-
-async def _tolerant(search: Coroutine[None, None, None], name: str, problems: list[str]) -> None:
-    """A service that doesn't answer is a problem of its own; the others are still searched."""
-    try:
-        await search
-    except HostError as error:
-        problems.append(f"{name} could not be searched for acknowledged writes: {error}")

@@ -74,15 +74,13 @@ class ServiceResult:
         for node, ledger in self.holding.ledgers.items():
             if len(ledger.lost) > self.promise.lost_writes:
                 found.append(f"{len(ledger.lost)} acknowledged {self.what} are lost on {node}: {_some(ledger.lost)}")
-            if ledger.never_sent:
-                numbers = _some(ledger.never_sent)
-                found.append(
-                    f"{len(ledger.never_sent)} {self.what} are on {node}, but were refused or never sent: {numbers}"
-                )
-            if twice := ledger.duplicated:
-                found.append(f"{len(twice)} {self.what} are duplicated on {node}: {_some(twice)}")
-            if late := ledger.disordered:
-                found.append(f"{len(late)} {self.what} are out of order on {node}: {_some(late)}")
+            for numbers, wrong in (
+                (ledger.never_sent, f"on {node}, but were refused or never sent"),
+                (ledger.duplicated, f"duplicated on {node}"),
+                (ledger.disordered, f"out of order on {node}"),
+            ):
+                if numbers:
+                    found.append(f"{len(numbers)} {self.what} are {wrong}: {_some(numbers)}")
             found += [f"on {node}, {sentence}" for sentence in ledger.wrong]
         if not self.holding.ledgers:
             found.append(f"the data could not be searched for acknowledged {self.what}")

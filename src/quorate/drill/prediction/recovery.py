@@ -172,12 +172,8 @@ def follow(
 
 
 def _ended(step: RecoveryStep, entries: Sequence[Entry], fault: float) -> float | None:
-    """Seconds from the fault to the end of a step. The journal has a clone's instance as `ID` or `ID:NUMBER`."""
-    node, resource = re.escape(step.node), re.escape(step.resource)
-    message = (
-        phases.fenced_message(node)
-        if step.what == "fence"
-        else rf"Result of {step.what} operation for {resource}(:\d+)? on {node}: (OK|ok)\b"
-    )
-    times = (each.time for each in entries if each.source == CONTROLLER and re.search(message, each.message))
-    return next((time - fault for time in times), None)
+    """Seconds from the fault to the end of a step."""
+    node = re.escape(step.node)
+    fenced = CONTROLLER, phases.fenced_message(node)
+    sign = fenced if step.what == "fence" else phases.completed(step.what, step.resource, node)
+    return phases.first(step.what, entries, fault, *sign).seconds

@@ -13,7 +13,6 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from quorate import live
-from quorate.design.model import Design
 from quorate.drill.clients.record import Reader
 from quorate.drill.faults import Fencing
 from quorate.drill.faults.targets import Target
@@ -53,7 +52,6 @@ def check(drill: Drill, target: Target, lost: Collection[str]) -> None:
 class Watch:
     """The conditions that end a drill."""
 
-    design: Design
     before: State
     """The cluster just before the fault."""
     affected: frozenset[str]
@@ -88,7 +86,6 @@ def watch(drill: Drill, target: Target, lost: Collection[str], before: State) ->
     """The conditions that end this drill."""
     any_node = drill.fault.fencing is Fencing.ANY_NODE
     return Watch(
-        design=drill.design,
         before=before,
         affected=frozenset(drill.design.hosts if any_node else (*target.nodes, *lost)),
         limits={name: EXCESS * drill.cluster.objectives[name].downtime.total_seconds() for name in drill.probed()},

@@ -11,7 +11,6 @@ from quorate.drill.server import in_lab
 from quorate.drill.spec import REPAIR_LIMIT, Drill, with_probe
 from quorate.drill.tools import of_site
 from quorate.errors import InputError
-from quorate.hosts import Hosts
 from quorate.lab import Lab
 from quorate.site import Site
 
@@ -44,37 +43,34 @@ DEFAULTS = Options()
 @contextlib.asynccontextmanager
 async def ordered(site: Site, options: Options, fault: Fault = POWER_LOSS, on: str = "one") -> AsyncIterator[Drill]:
     """Yields a drill with the tools of the site, which stay open until the block ends. Raises InputError."""
-    async with site.hosts() as hosts:
+    async with site.hosts() as hosts, contextlib.AsyncExitStack() as stack:
+        bmcs: BmcLog
         if site.lab.exists():
-            yield _order(site, hosts, _BmcLogs(site.lab), fault, on, options)
+            bmcs = _BmcLogs(site.lab)
         else:
-            async with fencing_history.followed(hosts, site.design) as history:
-                yield _order(site, hosts, history, fault, on, options)
-
-
-def _order(site: Site, hosts: Hosts, bmcs: BmcLog, fault: Fault, on: str, options: Options) -> Drill:
-    server = in_lab.existing(site)
-    return Drill(
-        fault=fault,
-        on=on,
-        cluster=site.cluster,
-        design=site.design,
-        hosts=hosts,
-        tools=of_site.tools(site, hosts),
-        bmcs=bmcs,
-        reports=site.folder / "drills",
-        secret=lambda name: site.secrets.read(name).decode(),
-        authority=site.authority.ca,
-        internal_authority=site.internal_authority.ca,
-        probe=options.probe,
-        rates=rates(options.rate, options.probe or with_probe(site.design, server)),
-        thorough=options.thorough,
-        patience=options.patience,
-        guarded=options.guarded,
-        server=server,
-        servers=options.servers,
-        file=site.path,
-    )
+            bmcs = await stack.enter_async_context(fencing_history.followed(hosts, site.design))
+        server = in_lab.existing(site)
+        yield Drill(
+            fault=fault,
+            on=on,
+            cluster=site.cluster,
+            design=site.design,
+            hosts=hosts,
+            tools=of_site.tools(site, hosts),
+            bmcs=bmcs,
+            reports=site.folder / "drills",
+            secret=lambda name: site.secrets.read(name).decode(),
+            authority=site.authority.ca,
+            internal_authority=site.internal_authority.ca,
+            probe=options.probe,
+            rates=rates(options.rate, options.probe or with_probe(site.design, server)),
+            thorough=options.thorough,
+            patience=options.patience,
+            guarded=options.guarded,
+            server=server,
+            servers=options.servers,
+            file=site.path,
+        )
 
 
 def names(text: str) -> tuple[str, ...]:

@@ -39,26 +39,10 @@ def obstacle(fault: Fault, design: Design) -> str:
     return ""
 
 
-class Overlap:
-    """The steps without an overlap."""
-
-    async def begin(self) -> None:
-        """Takes the node out and starts the work. Returns when it is time for the fault. Raises QuorateError."""
-
-    async def bring_back(self, lost: Collection[str]) -> None:
-        """Ends the standby, if a node that isn't lost can do that."""
-
-    async def resume(self) -> list[str]:
-        """Waits for all nodes, and for the end of the work. Returns the problems, in sentences."""
-        return []
-
-    async def verify(self) -> list[str]:
-        """Checks the result of the work in a ready cluster. Returns the problems, in sentences."""
-        return []
-
-
 @dataclass
-class _Overlapping(Overlap):
+class Overlap:
+    """The steps, in their order."""
+
     drill: Drill
     work: Work
     out: str | None
@@ -66,6 +50,7 @@ class _Overlapping(Overlap):
     has_resumed: bool = False
 
     async def begin(self) -> None:
+        """Takes the node out and starts the work. Returns when it is time for the fault. Raises QuorateError."""
         hosts, name = self.drill.hosts, self.drill.fault.during
         if self.out:
             with self.progress.phase(f"Putting {self.out} in standby"):
@@ -76,10 +61,14 @@ class _Overlapping(Overlap):
                 await self.work.begin()
 
     async def bring_back(self, lost: Collection[str]) -> None:
+        """Ends the standby, if a node that isn't lost can do that."""
         if self.out:
             await standby.end(self.drill.hosts, self.out, (n for n in self.drill.design.hosts if n not in lost))
 
     async def resume(self) -> list[str]:
+        """Waits for all nodes, and for the end of the work. Returns the problems, in sentences."""
+        if not self.drill.fault.overlaps:
+            return []
         with self.progress.phase("All nodes are members again"):
             if not await until(self._are_online, self.drill.patience, every=1):
                 return [f"not all nodes were members again within {self.drill.patience:g} s"]
@@ -91,6 +80,7 @@ class _Overlapping(Overlap):
         return problems
 
     async def verify(self) -> list[str]:
+        """Checks the result of the work in a ready cluster. Returns the problems, in sentences."""
         if not self.has_resumed:
             return []
         with self.progress.phase(f"Checking the result of the work: {self.drill.fault.during}"):
@@ -117,14 +107,13 @@ async def prepared(
     drill: Drill, target: Target, state: State, folder: Path, progress: Progress
 ) -> AsyncIterator[Overlap]:
     """The steps, for the block. At its end no node is in standby, and the work has stopped."""
-    if not drill.fault.overlaps:
-        yield Overlap()
-        return
-    active = state.active[mariadb.NAME]
-    assert active, "the cluster is ready"
-    others = [node for node in drill.design.services[mariadb.NAME].hosts if node != active]
+    active, others = "", []
+    if drill.fault.overlaps:  # otherwise the cluster may have no database
+        active = state.active[mariadb.NAME] or ""
+        assert active, "the cluster is ready"
+        others = [node for node in drill.design.services[mariadb.NAME].hosts if node != active]
     out = max(reversed(others), key=lambda node: node not in target.nodes) if drill.fault.one_out else None
     async with contextlib.AsyncExitStack() as undo:
         kind = KINDS[drill.fault.during] if drill.fault.during else Work
         work = kind(drill, folder, active, tuple(node for node in others if node != out), undo)
-        yield _Overlapping(drill, work, out, progress)
+        yield Overlap(drill, work, out, progress)

@@ -119,17 +119,7 @@ class _Cables:
         self._flapping: asyncio.Task[None] | None = None
 
     async def cut(self, cuts: Sequence[Cut], every: float | None = None) -> None:
-        drops = [
-            DropSpec(
-                network=cut.network,
-                sender=cut.sender,
-                receiver=cut.receiver,
-                protocol=cut.protocol,
-                ports=cut.ports,
-                longer_than=cut.longer_than,
-            )
-            for cut in cuts
-        ]
+        drops = [DropSpec(**dataclasses.asdict(cut)) for cut in cuts]
         await asyncio.to_thread(self._lab.drop, drops)
         if every:
             self._mended.clear()
