@@ -67,7 +67,7 @@ def hang(device: str) -> None:
     name = _name(device)
     with _lock(name):
         _original(name)
-        _dmsetup("suspend", "--noflush", "--nolockfs", name)
+        _run("dmsetup", "suspend", "--noflush", "--nolockfs", name)
 
 
 def restore(device: str, volume: str) -> None:
@@ -79,9 +79,7 @@ def restore(device: str, volume: str) -> None:
             os.remove(_path(name))
         until(lambda: _disk(volume) != "Failed", DETACH_SECONDS, 0.1)
         if _disk(volume) == "Diskless":
-            attached = subprocess.run(["drbdadm", "attach", volume], capture_output=True, text=True)
-            if attached.returncode:
-                raise Failed(f"drbdadm attach: {attached.stderr.strip()}")
+            _run("drbdadm", "attach", volume)
 
 
 def fill(folder: str) -> None:
@@ -161,7 +159,7 @@ def _original(name: str) -> str:
     """The volume's original table, saved at the first call."""
     path = _path(name)
     if not os.path.exists(path):
-        table = _dmsetup("table", name)
+        table = _run("dmsetup", "table", name)
         with open(os.open(f"{path}.new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as file:
             file.write(table)
         os.rename(f"{path}.new", path)
@@ -171,15 +169,15 @@ def _original(name: str) -> str:
 
 def _load(name: str, table: str) -> None:
     """Replaces a volume's table, without waiting for running requests, which a broken disk might never complete."""
-    _dmsetup("load", name, text=table)
-    _dmsetup("suspend", "--noflush", "--nolockfs", name)
-    _dmsetup("resume", name)
+    _run("dmsetup", "load", name, text=table)
+    _run("dmsetup", "suspend", "--noflush", "--nolockfs", name)
+    _run("dmsetup", "resume", name)
 
 
-def _dmsetup(*words: str, text: str = "") -> str:
-    done = subprocess.run(["dmsetup", *words], input=text, capture_output=True, text=True)
+def _run(*words: str, text: str = "") -> str:
+    done = subprocess.run(words, input=text, capture_output=True, text=True)
     if done.returncode:
-        raise Failed(f"dmsetup {words[0]}: {done.stderr.strip()}")
+        raise Failed(f"{words[0]} {words[1]}: {done.stderr.strip()}")
     return done.stdout
 
 

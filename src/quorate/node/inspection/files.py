@@ -52,13 +52,7 @@ def file(path: str) -> dict[str, Any] | None:
             digest = hashlib.sha256(stream.read()).hexdigest()
     except OSError:
         return None
-    return {
-        "sha256": digest,
-        "mode": stat.S_IMODE(about.st_mode),
-        "owner": name_of(pwd.getpwuid, about.st_uid),
-        "group": name_of(grp.getgrgid, about.st_gid),
-        "written": about.st_mtime,
-    }
+    return {"sha256": digest, **_access(about), "written": about.st_mtime}
 
 
 def own(patterns: Iterable[str]) -> dict[str, dict[str, list[str]]]:
@@ -87,12 +81,13 @@ def keys(path: str) -> dict[str, Any] | None:
         about = os.stat(path)
     except OSError:
         return None
-    return {
-        "mode": stat.S_IMODE(about.st_mode),
-        "owner": name_of(pwd.getpwuid, about.st_uid),
-        "group": name_of(grp.getgrgid, about.st_gid),
-        "keys": {name: file(f"{path}/{name}") for name in sorted(entries(path)) if name.isdecimal()},
-    }
+    found = {name: file(f"{path}/{name}") for name in sorted(entries(path)) if name.isdecimal()}
+    return {**_access(about), "keys": found}
+
+
+def _access(about: os.stat_result) -> dict[str, Any]:
+    owner, group = name_of(pwd.getpwuid, about.st_uid), name_of(grp.getgrgid, about.st_gid)
+    return {"mode": stat.S_IMODE(about.st_mode), "owner": owner, "group": group}
 
 
 def revisions(folder: str) -> dict[str, list[str]]:

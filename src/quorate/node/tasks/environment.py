@@ -5,8 +5,6 @@ JSON request on stdin, JSON answer on stdout.
 Request: argv; environment: the variables to add. Answer: status, stdout, stderr.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

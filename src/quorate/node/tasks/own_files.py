@@ -9,36 +9,28 @@ Request: list, paths.
 """
 
 import contextlib
+import json
 import os
+import sys
 
 from quorate.node.shared import files
 
 ORIGINAL = ".before-quorate"
 
 
-def keep(path: str) -> None:
+def keep(name: str, folder: int) -> None:
     """Keeps the file that will be replaced, if there is one."""
-    folder = files.open_folder(os.path.dirname(path))
-    try:
-        name = os.path.basename(path)
-        with contextlib.suppress(FileNotFoundError, FileExistsError):
-            os.link(name, name + ORIGINAL, src_dir_fd=folder, dst_dir_fd=folder, follow_symlinks=False)
-    finally:
-        os.close(folder)
+    with contextlib.suppress(FileNotFoundError, FileExistsError):
+        os.link(name, name + ORIGINAL, src_dir_fd=folder, dst_dir_fd=folder, follow_symlinks=False)
 
 
-def restore(path: str) -> None:
+def restore(name: str, folder: int) -> None:
     """Removes a file, or restores the one that it had replaced."""
-    folder = files.open_folder(os.path.dirname(path))
     try:
-        name = os.path.basename(path)
-        try:
-            os.replace(name + ORIGINAL, name, src_dir_fd=folder, dst_dir_fd=folder)
-        except FileNotFoundError:
-            with contextlib.suppress(FileNotFoundError):
-                os.unlink(name, dir_fd=folder)
-    finally:
-        os.close(folder)
+        os.replace(name + ORIGINAL, name, src_dir_fd=folder, dst_dir_fd=folder)
+    except FileNotFoundError:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(name, dir_fd=folder)
 
 
 def replace(listed: str, paths: "list[str]") -> None:
@@ -48,20 +40,19 @@ def replace(listed: str, paths: "list[str]") -> None:
             old = stream.read().splitlines()
     except FileNotFoundError:
         old = []
-    for path in old:
-        if path not in paths:
-            restore(path)
-    for path in paths:
-        if path not in old:
-            keep(path)
+    changes = [(restore, path) for path in old if path not in paths]
+    changes += [(keep, path) for path in paths if path not in old]
+    for change, path in changes:
+        folder = files.open_folder(os.path.dirname(path))
+        try:
+            change(os.path.basename(path), folder)
+        finally:
+            os.close(folder)
     files.write(listed, "".join(f"{path}\n" for path in paths).encode(), 0o644)
 
 
 def main() -> None:
     """Reads the request and carries it out."""
-    import json
-    import sys
-
     request = json.load(sys.stdin)
     try:
         replace(request["list"], request["paths"])
