@@ -58,7 +58,7 @@ async def trial(site: Site, target: str) -> dict[str, object]:
     identity = rest.Rest(rest.url(services["identity"]), str(site.authority.ca), 60)
     async with site.hosts() as hosts, httpx.AsyncClient(verify=trusted, timeout=TIMEOUT, trust_env=False) as client:
         assert (await settle(hosts, site.design, lambda _: None, READY_LIMIT)).ready
-        token = await rest.Tokens(identity, site.secrets.read(rest.ADMIN).decode()).get()
+        token = await rest.issue_token(identity, site.secrets.read(rest.ADMIN).decode())
         state = await read(hosts, site.design)
         node = target if target in site.cluster.nodes else state.started(target)[0]
 

@@ -43,17 +43,17 @@ class Client(rest.Client[Config]):
     async def perform(self, operation: Operation) -> Write:
         """Creates an image, uploads it and downloads it."""
         try:
-            token = await self._tokens.get()
+            token = await self._token()
             path = await self._create(operation.number, token)
         except Failed as failed:
-            self._tokens.forget_rejected(failed)
+            self._forget_rejected(failed)
             return operation.finish(Outcome.REFUSED, failed.detail)
         operation.mark_sent()
         data = content(operation.number)
         try:
             await self._rest.ask("PUT", path, 204, token=token, headers=OCTETS, content=data)
         except Failed as failed:
-            self._tokens.forget_rejected(failed)
+            self._forget_rejected(failed)
             return operation.finish(failed.outcome, failed.detail)
         try:
             response = await self._rest.ask("GET", path, 200, token=token)

@@ -74,8 +74,8 @@ class Config(load.Config):
     """The path of the trusted CA certificates."""
 
 
-class Brokers:
-    """The channels: one for each reachable broker."""
+class Client:
+    """The client in the probe's process. It has one channel for each reachable broker."""
 
     def __init__(self, config: Config) -> None:
         self._config = config
@@ -90,12 +90,40 @@ class Brokers:
         self.last_error = ""
         """The reason for the last failed attempt."""
 
-    async def connect(self) -> None:
-        """Starts to connect to all brokers, and waits up to twice the time-out."""
+    async def open(self) -> None:
+        """Starts to connect to all brokers, and waits up to twice the time-out. It returns also if that fails."""
         self._tasks = [asyncio.create_task(self._keep_connected(host, port)) for host, port in self._config.brokers]
         async with self._changed:
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(self._changed.wait_for(self._all_connected), 2 * self._config.timeout)
+
+    async def perform(self, operation: Operation) -> Write:
+        """Publishes one message and waits for its confirmation."""
+        try:
+            async with asyncio.timeout(self._config.timeout):
+                channel = await self.take()
+        except TimeoutError:
+            return operation.finish(Outcome.REFUSED, f"no connection: {self.last_error}")
+        operation.mark_sent()
+        try:
+            async with asyncio.timeout(self._config.timeout):
+                await channel.basic_publish(
+                    str(operation.number).encode(),
+                    routing_key=self._config.queue,
+                    properties=properties(operation.number, *self.next_position(channel)),
+                    mandatory=True,
+                )
+        except TimeoutError:
+            self.discard(channel)
+            return operation.finish(Outcome.UNKNOWN, "no confirmation in time")
+        except PublishError as error:
+            return operation.finish(Outcome.REFUSED, f"returned: {error!r}")
+        except DeliveryError as error:
+            return operation.finish(Outcome.UNKNOWN, f"not confirmed: {error!r}")
+        except (Exception, asyncio.CancelledError) as error:  # without a confirmation the outcome is unknown
+            self.discard(channel)
+            return operation.finish(Outcome.UNKNOWN, repr(error))
+        return operation.finish(Outcome.ACKNOWLEDGED)
 
     def _all_connected(self) -> bool:
         return len(self._channels) == len(self._config.brokers)
@@ -170,49 +198,6 @@ async def _close(connection: AbstractConnection) -> None:
     with contextlib.suppress(Exception):  # a broker that is down doesn't answer
         # By default aiormq raises CancelledError in every operation that waits for a confirmation.
         await connection.close(ConnectionError("connection replaced"))
-
-
-class Client:
-    """The client in the probe's process."""
-
-    def __init__(self, config: Config) -> None:
-        self._config, self._brokers = config, Brokers(config)
-
-    async def open(self) -> None:
-        """Connects. It returns also if that fails."""
-        await self._brokers.connect()
-
-    async def perform(self, operation: Operation) -> Write:
-        """Publishes one message and waits for its confirmation."""
-        try:
-            async with asyncio.timeout(self._config.timeout):
-                channel = await self._brokers.take()
-        except TimeoutError:
-            return operation.finish(Outcome.REFUSED, f"no connection: {self._brokers.last_error}")
-        operation.mark_sent()
-        try:
-            async with asyncio.timeout(self._config.timeout):
-                await channel.basic_publish(
-                    str(operation.number).encode(),
-                    routing_key=self._config.queue,
-                    properties=properties(operation.number, *self._brokers.next_position(channel)),
-                    mandatory=True,
-                )
-        except TimeoutError:
-            self._brokers.discard(channel)
-            return operation.finish(Outcome.UNKNOWN, "no confirmation in time")
-        except PublishError as error:
-            return operation.finish(Outcome.REFUSED, f"returned: {error!r}")
-        except DeliveryError as error:
-            return operation.finish(Outcome.UNKNOWN, f"not confirmed: {error!r}")
-        except (Exception, asyncio.CancelledError) as error:  # without a confirmation the outcome is unknown
-            self._brokers.discard(channel)
-            return operation.finish(Outcome.UNKNOWN, repr(error))
-        return operation.finish(Outcome.ACKNOWLEDGED)
-
-    async def close(self) -> None:
-        """Closes all connections."""
-        await self._brokers.close()
 
 
 def properties(number: int, sender: str, position: int) -> aiormq.spec.Basic.Properties:

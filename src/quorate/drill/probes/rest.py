@@ -142,25 +142,6 @@ async def issue_token(identity: Rest, password: str) -> str:
     return response.headers["X-Subject-Token"]
 
 
-class Tokens:
-    """A token that is reused until it is rejected, as services do."""
-
-    def __init__(self, identity: Rest, password: str) -> None:
-        self._identity, self._password = identity, password
-        self._token, self._lock = "", asyncio.Lock()
-
-    async def get(self) -> str:
-        """The token, or a new one. Raises Failed."""
-        async with self._lock:
-            self._token = self._token or await issue_token(self._identity, self._password)
-            return self._token
-
-    def forget_rejected(self, failed: Failed) -> None:
-        """Call this after a failed request: if its token was rejected, the next request gets a new one."""
-        if failed.status == UNAUTHORIZED:
-            self._token = ""
-
-
 class Client(Generic[Configured]):
     """The base class for clients in a probe's process that need a token. Subclasses add `perform`."""
 
@@ -168,10 +149,18 @@ class Client(Generic[Configured]):
         self._config = config
         self._rest = Rest(config.url, config.authority, config.timeout, config.connect_timeout)
         self._identity = Rest(config.identity_url, config.authority, config.timeout, config.connect_timeout)
-        self._tokens = Tokens(self._identity, config.password)
+        self._reused, self._lock = "", asyncio.Lock()
 
     async def _token(self) -> str:
-        return await self._tokens.get()
+        """A token that is reused until it is rejected, as services do. Raises Failed."""
+        async with self._lock:
+            self._reused = self._reused or await issue_token(self._identity, self._config.password)
+            return self._reused
+
+    def _forget_rejected(self, failed: Failed) -> None:
+        """Call this after a failed request: if its token was rejected, the next request gets a new one."""
+        if failed.status == UNAUTHORIZED:
+            self._reused = ""
 
     async def write(self, operation: Operation, method: str, path: str, *expected: int, **more: Any) -> Write:
         """Performs an operation that is one request with a token."""
@@ -183,7 +172,7 @@ class Client(Generic[Configured]):
         try:
             await self._rest.ask(method, path, *expected, token=token, **more)
         except Failed as failed:
-            self._tokens.forget_rejected(failed)
+            self._forget_rejected(failed)
             return operation.finish(failed.outcome, failed.detail)
         return operation.finish(Outcome.ACKNOWLEDGED)
 

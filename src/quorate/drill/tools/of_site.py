@@ -40,11 +40,11 @@ def tools(site: Site, hosts: Hosts) -> Tools:
         return anywhere
     return dataclasses.replace(
         anywhere,
-        power=_Switches(site.lab),
+        power=_Machines(site.lab),
         facility=Parts(site),
         machine=_Machines(site.lab),
         network=_Cables(site.lab),
-        bmcs=_Bmcs(site.lab),
+        bmcs=_Machines(site.lab),
         certificates=_Certificates(site, hosts),
         rebuilding=LabRebuilding(site, hosts) if anywhere.backups else None,
         in_lab=True,
@@ -62,8 +62,8 @@ class _Certificates:
         await (await self._hosts.host(node)).put(path, self._authority.expired(FRONT), mode=0o600)
 
 
-class _Switches:
-    """Power switches of the lab's machines."""
+class _Machines:
+    """Switches, freezes and resumes the lab's machines, and breaks their BMCs."""
 
     def __init__(self, lab: Lab) -> None:
         self._lab = lab
@@ -77,13 +77,6 @@ class _Switches:
     async def is_on(self, node: str) -> bool:
         return self._lab.machine(node).is_on()
 
-
-class _Machines:
-    """Freezes and resumes the lab's machines."""
-
-    def __init__(self, lab: Lab) -> None:
-        self._lab = lab
-
     async def freeze(self, node: str) -> None:
         await asyncio.to_thread(self._lab.freeze, node)
 
@@ -95,13 +88,6 @@ class _Machines:
 
     async def suspend_ceph(self, *, suspended: bool) -> None:
         await asyncio.to_thread(self._lab.suspend_ceph, suspended=suspended)
-
-
-class _Bmcs:
-    """The BMCs of the lab's machines."""
-
-    def __init__(self, lab: Lab) -> None:
-        self._lab = lab
 
     async def misbehave(self, node: str, how: str) -> None:
         await asyncio.to_thread(self._lab.break_bmc, node, how)

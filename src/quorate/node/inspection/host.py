@@ -94,11 +94,6 @@ SIOCGIFADDR, IFREQ_SIZE = 0x8915, 40  # linux/sockios.h, linux/if.h
 PEOPLE = range(1000, 60000)  # numbers of users that stand for people (Debian policy, 9.2.2)
 
 
-def main() -> None:
-    """Reads the request and answers it."""
-    json.dump(answer(json.load(sys.stdin)), sys.stdout)
-
-
 def answer(request: Mapping[str, Any]) -> dict[str, Any]:
     """The answer to a request."""
     commands = {word: COMMANDS[word] for word in request.get("cluster", ())}
@@ -395,4 +390,4 @@ def corosync_addresses(text: str) -> dict[str, list[str]]:
 
 
 if __name__ == "__main__":
-    main()
+    json.dump(answer(json.load(sys.stdin)), sys.stdout)

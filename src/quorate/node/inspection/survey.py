@@ -82,11 +82,6 @@ HIDDEN_PARAMETER = rf"(?:{HIDDEN_NAME}|(?:[\w.-]*[_-])?token|(?:[\w.-]*[_-])?com
 REPLACEMENT = "***"
 
 
-def main() -> None:
-    """Reads the request and answers it."""
-    json.dump(answer(json.load(sys.stdin)), sys.stdout)
-
-
 def answer(request: "dict[str, Any]") -> "dict[str, Any]":
     """The answer to a request."""
     units = [f"{name}.service" for name in UNITS] + sorted(request.get("units", []))
@@ -290,4 +285,4 @@ def disks(dump: str, status9: str) -> "dict[str, dict[str, str]]":
 
 
 if __name__ == "__main__":
-    main()
+    json.dump(answer(json.load(sys.stdin)), sys.stdout)

@@ -26,12 +26,6 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 FOLDER_MODE, KEY_MODE = 0o700, 0o400
 
 
-def main() -> None:
-    """Reads the request and carries it out."""
-    change(json.load(sys.stdin))
-    print("{}")
-
-
 def change(request: Mapping[str, Any]) -> None:
     """Writes keys, then removes keys."""
     path = request["path"].rstrip("/")
@@ -49,4 +43,5 @@ def change(request: Mapping[str, Any]) -> None:
 
 
 if __name__ == "__main__":
-    main()
+    change(json.load(sys.stdin))
+    print("{}")
