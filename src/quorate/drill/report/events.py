@@ -17,7 +17,7 @@ TOGETHER = 2.0
 
 _RESULT = r"Result of {} operation for (\S+) on \S+: {}".format
 _DEVICE = r"drbd (\S+?)/\d+ drbd\d+: "
-_SIGNS = {
+_SIGNS: Mapping[str, Sequence[tuple[str, EventKind, str]]] = {
     "corosync": (
         (r"A processor failed, forming new", EventKind.MEMBERSHIP, "token lost"),
         (r"within the primary component and will provide", EventKind.QUORUM, "{node} has quorum"),
