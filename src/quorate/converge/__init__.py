@@ -18,8 +18,23 @@ failed_starts  resources that couldn't start, as the cause of a failed step
 summary        one line of progress for the short steps of a host
 """
 
-from quorate.converge.apply import Converging, Outcome
+from quorate.converge.apply import Converging, HostsFailed, Outcome, Plan, StepFailed
 from quorate.converge.compute_nodes import ComputeNodes
+from quorate.converge.plan import steps
+from quorate.steps.obstacle import Obstacle, Obstructed
 from quorate.steps.step import Phase, Planned, Step
 
-__all__ = ["ComputeNodes", "Converging", "Outcome", "Phase", "Planned", "Step"]
+__all__ = [
+    "ComputeNodes",
+    "Converging",
+    "HostsFailed",
+    "Obstacle",
+    "Obstructed",
+    "Outcome",
+    "Phase",
+    "Plan",
+    "Planned",
+    "Step",
+    "StepFailed",
+    "steps",
+]
