@@ -112,6 +112,11 @@ class Operation:
     on_fail: str | None = None
 
 
+def operations(*, start: int, stop: int, monitor: int, every: int, on_fail: str | None = None) -> tuple[Operation, ...]:
+    """The usual operations with their timeouts. `every` and `on_fail` belong to the monitor."""
+    return Operation("start", start), Operation("stop", stop), Operation("monitor", monitor, every, on_fail=on_fail)
+
+
 @dataclass(frozen=True)
 class Primitive:
     """A cluster resource. `agent` is written as in Pacemaker's tools, for example `ocf:heartbeat:IPaddr2`."""

@@ -30,18 +30,7 @@ from quorate.services.blocks.replicated_filesystem import (
     with_primary,
 )
 from quorate.services.openstack.volume_placement import placement
-from quorate.services.parts import (
-    File,
-    Listener,
-    Operation,
-    Order,
-    Part,
-    Primitive,
-    Reach,
-    Unit,
-    Volume,
-    join,
-)
+from quorate.services.parts import File, Listener, Order, Part, Primitive, Reach, Unit, Volume, join, operations
 
 VOLUME = "volumes"
 """Not the service's name, as the others: Pacemaker's name for cinder-volume would be that of the replicated volume."""
@@ -127,9 +116,5 @@ def _targets() -> Primitive:
         TARGETS,
         "ocf:quorate:iscsi-targets",
         parameters={"group": GROUP, "volume": VOLUME, "directory": SAVED},
-        operations=(
-            Operation("start", timeout=90),
-            Operation("stop", timeout=90),
-            Operation("monitor", timeout=60, interval=20),
-        ),
+        operations=operations(start=90, stop=90, monitor=60, every=20),
     )

@@ -7,7 +7,7 @@ from quorate.cluster.model import Cluster
 from quorate.services.blocks.agents import shell_agent
 from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.slow_nodes import interval, stretched
-from quorate.services.parts import Operation, Part, Primitive, Resource
+from quorate.services.parts import Part, Primitive, Resource, operations
 
 AGENT = "ocf:quorate:address"
 DRAIN_LIMIT = 30
@@ -29,7 +29,8 @@ def floating_address(
     and with each monitor (`quorate/node/agents/address.sh`). With `drains`, a stop has time for `before_stop`.
     Without `fenced`, it moves before its lost node is fenced (`quorate.node.membership`).
     """
-    hosts = tuple(hosts)
+    hosts, short = tuple(hosts), stretched(20, cluster)
+    stop = short + (DRAIN_LIMIT if drains else 0)
     return Part(
         files=dict.fromkeys(hosts, (shell_agent("address"),)),
         resources=(
@@ -37,11 +38,7 @@ def floating_address(
                 resource,
                 AGENT,
                 parameters={"ip": str(address.ip), "cidr_netmask": str(address.network.prefixlen)},
-                operations=(
-                    Operation("start", timeout=stretched(20, cluster)),
-                    Operation("stop", timeout=stretched(20, cluster) + (DRAIN_LIMIT if drains else 0)),
-                    Operation("monitor", timeout=60, interval=interval(10, cluster)),
-                ),
+                operations=operations(start=short, stop=stop, monitor=60, every=interval(10, cluster)),
                 meta={} if fenced else {"requires": "quorum"},
             ),
         ),

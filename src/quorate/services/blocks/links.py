@@ -22,7 +22,7 @@ from ipaddress import IPv4Interface
 from quorate.cluster.model import Cluster, Network
 from quorate.services.blocks.agents import python_agent, shell_agent
 from quorate.services.blocks.slow_nodes import interval, stretched
-from quorate.services.parts import AttributeRule, Clone, Constraint, Operation, Part, Primitive
+from quorate.services.parts import AttributeRule, Clone, Constraint, Part, Primitive, operations
 
 WATCHER = "links"
 WATCHERS = f"{WATCHER}-clone"
@@ -78,6 +78,7 @@ def blueprint(cluster: Cluster, constraints: Iterable[Constraint]) -> Part:
     networks = list(watched(constraints))
     if not networks:
         return Part()
+    short = stretched(20, cluster)
     watcher = Primitive(
         WATCHER,
         "ocf:quorate:links",
@@ -85,11 +86,7 @@ def blueprint(cluster: Cluster, constraints: Iterable[Constraint]) -> Part:
             "networks": " ".join(f"{network}:{','.join(_addresses(network, cluster))}" for network in networks),
             "dampening": str(DAMPENING),
         },
-        operations=(
-            Operation("start", timeout=stretched(20, cluster)),
-            Operation("stop", timeout=stretched(20, cluster)),
-            Operation("monitor", timeout=stretched(20, cluster), interval=interval(10, cluster)),
-        ),
+        operations=operations(start=short, stop=short, monitor=short, every=interval(10, cluster)),
     )
     return Part(
         files=dict.fromkeys(cluster.nodes, (python_agent("links.py"), shell_agent("links"))),

@@ -33,6 +33,7 @@ from quorate.services.parts import (
     Secret,
     Unit,
     Volume,
+    operations,
 )
 
 DRBD, MOUNT = "ocf:quorate:drbd", "ocf:quorate:filesystem"
@@ -175,27 +176,19 @@ def _filesystem(volume: Volume) -> Primitive:
             "fstype": volume.filesystem,
             "options": volume.mount_options,
         },
-        operations=(
-            Operation("start", timeout=60),
-            Operation("stop", timeout=60),
-            Operation("monitor", timeout=60, interval=20),
-        ),
+        operations=operations(start=60, stop=60, monitor=60, every=20),
     )
 
 
 def _backing_disk(volume: Volume, cluster: Cluster) -> Primitive:
-    limit = int(cluster.disk_timeout.total_seconds())
+    limit, short = int(cluster.disk_timeout.total_seconds()), stretched(20, cluster)
     return Primitive(
         backing_disk_id(volume.name),
         "ocf:quorate:backing-disk",
         parameters={"minor": str(volume.minor), "patience": str(limit)},
-        operations=(
-            Operation("start", timeout=stretched(20, cluster)),
-            Operation("stop", timeout=stretched(20, cluster)),
-            # The agent decides whether the disk hangs. A slow monitor on a busy node is no reason to fence it.
-            # Its interval adds to `patience`, which is long on slow nodes.
-            Operation("monitor", timeout=60, interval=stretched(5, cluster, 10), on_fail="fence"),
-        ),
+        # The agent decides whether the disk hangs. A slow monitor on a busy node is no reason to fence it.
+        # Its interval adds to `patience`, which is long on slow nodes.
+        operations=operations(start=short, stop=short, monitor=60, every=stretched(5, cluster, 10), on_fail="fence"),
     )
 
 

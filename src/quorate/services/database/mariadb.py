@@ -44,7 +44,6 @@ from quorate.services.database.database_settings import OwnVariables
 from quorate.services.parts import (
     File,
     Listener,
-    Operation,
     Order,
     Part,
     Primitive,
@@ -55,6 +54,7 @@ from quorate.services.parts import (
     Volume,
     advisory,
     join,
+    operations,
 )
 
 NAME = "database"
@@ -158,10 +158,11 @@ def server(agent: str, cluster: Cluster) -> Primitive:
         SERVER,
         f"ocf:quorate:{agent}",
         parameters={"unit": UNIT, "socket": SOCKET},
-        operations=(
-            Operation("start", timeout=START_TIMEOUT),
-            Operation("stop", timeout=timeout(STOP_TIMEOUT, cluster)),
-            Operation("monitor", timeout=stretched(15, cluster), interval=interval(5, cluster)),
+        operations=operations(
+            start=START_TIMEOUT,
+            stop=timeout(STOP_TIMEOUT, cluster),
+            monitor=stretched(15, cluster),
+            every=interval(5, cluster),
         ),
     )
 

@@ -60,6 +60,7 @@ from quorate.services.parts import (
     Secret,
     Unit,
     join,
+    operations,
 )
 
 NAME = "front"
@@ -153,10 +154,11 @@ def _balancers(cluster: Cluster) -> Part:
         "ocf:quorate:openstack-api",
         # `answer_timeout` is short, because this answer depends on no other service.
         parameters={"unit": UNIT, "url": f"http://127.0.0.1:{STATISTICS_PORT}{HEALTH}", "answer_timeout": "5"},
-        operations=(
-            Operation("start", timeout=START_TIMEOUT),
-            Operation("stop", timeout=timeout(STOP_TIMEOUT, cluster)),
-            Operation("monitor", timeout=stretched(15, cluster), interval=interval(5, cluster)),
+        operations=operations(
+            start=START_TIMEOUT,
+            stop=timeout(STOP_TIMEOUT, cluster),
+            monitor=stretched(15, cluster),
+            every=interval(5, cluster),
         ),
     )
     return Part(resources=(Clone(BALANCERS, balancer, meta={"interleave": "true"}),))

@@ -35,15 +35,7 @@ from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.oslo import Own
 from quorate.services.openstack.volume_placement import placement
-from quorate.services.parts import (
-    Clone,
-    File,
-    Operation,
-    Part,
-    Primitive,
-    Volume,
-    join,
-)
+from quorate.services.parts import Clone, File, Operation, Part, Primitive, Volume, join, operations
 
 NAME = "image"
 PORT = 9292
@@ -161,11 +153,7 @@ def _shared_filesystem(image: Image, cluster: Cluster) -> Part:
             # stop would fail, and the node would be fenced.
             "force_unmount": "safe",
         },
-        operations=(
-            Operation("start", timeout=60),
-            Operation("stop", timeout=60),
-            Operation("monitor", timeout=40, interval=20),
-        ),
+        operations=operations(start=60, stop=60, monitor=40, every=20),
     )
     clone = Clone(f"{mount.id}-clone", mount, meta={"interleave": "true"})
     return Part(

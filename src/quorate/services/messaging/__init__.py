@@ -65,6 +65,7 @@ from quorate.services.parts import (
     Volume,
     advisory,
     join,
+    operations,
 )
 
 NAME = "messaging"
@@ -203,10 +204,11 @@ def _broker(cluster: Cluster) -> Primitive:
         BROKER,
         "ocf:quorate:rabbitmq",
         parameters={"unit": rabbitmq.UNIT, "cluster": cluster.name, "patience": str(START_WAIT)},
-        operations=(
-            Operation("start", timeout=START_TIMEOUT),
-            Operation("stop", timeout=timeout(rabbitmq.STOP_TIMEOUT, cluster)),
-            Operation("monitor", timeout=timeout(40, cluster), interval=interval(5, cluster)),
+        operations=operations(
+            start=START_TIMEOUT,
+            stop=timeout(rabbitmq.STOP_TIMEOUT, cluster),
+            monitor=timeout(40, cluster),
+            every=interval(5, cluster),
         ),
     )
 

@@ -78,6 +78,7 @@ from quorate.services.parts import (
     Verifying,
     advisory,
     join,
+    operations,
 )
 
 __all__ = ["INTERVAL", "Program", "Service", "Settings", "Text"]
@@ -210,6 +211,9 @@ def _clone(resource: str, service: Service, program: Program, cluster: Cluster) 
         parameters["workers"] = " ".join(worker.unit for worker in workers)
     works = any(not each.wsgi for each in (program, *workers))
     is_alone = program.single or _moves(service)
+    stop = timeout(STOP_TIMEOUT_WITH_WORK if works else STOP_TIMEOUT, cluster)
+    # HAProxy notices a failure earlier. The monitor is for the restart.
+    every = interval(INTERVAL, cluster) if is_alone else stretched(INTERVAL_OF_SEVERAL, cluster)
     database = _database(cluster)
     return Clone(
         f"{resource}-clone",
@@ -217,16 +221,7 @@ def _clone(resource: str, service: Service, program: Program, cluster: Cluster) 
             resource,
             "ocf:quorate:openstack-api",
             parameters=parameters | {"stands_on": f"{database.vip.ip}:{database.port}"},
-            operations=(
-                Operation("start", timeout=START_TIMEOUT),
-                Operation("stop", timeout=timeout(STOP_TIMEOUT_WITH_WORK if works else STOP_TIMEOUT, cluster)),
-                # HAProxy notices a failure earlier. The monitor is for the restart.
-                Operation(
-                    "monitor",
-                    timeout=timeout(60, cluster),
-                    interval=interval(INTERVAL, cluster) if is_alone else stretched(INTERVAL_OF_SEVERAL, cluster),
-                ),
-            ),
+            operations=operations(start=START_TIMEOUT, stop=stop, monitor=timeout(60, cluster), every=every),
         ),
         meta={"interleave": "true"} | ({"clone-max": "1"} if program.single else {}),
     )
