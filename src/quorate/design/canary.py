@@ -5,7 +5,7 @@ import json
 from quorate.cluster.model import Cluster
 from quorate.services import block_storage, compute, identity, image, network, openstack
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.parts import Account, File, Part, Secret, Unit
+from quorate.services.parts import Account, File, Part, Secret, join, with_unit
 
 UNIT, PROGRAM = "quorate-canary.service", "/usr/lib/quorate/canary"
 SETTINGS, LOGIN, CA = (f"/etc/quorate/canary/{name}" for name in ("settings.json", "account", "ca.pem"))
@@ -54,7 +54,5 @@ def schedule(cluster: Cluster) -> Part:
         File(SETTINGS, (json.dumps(settings, indent=1),), restarts=(UNIT,)),
         File(LOGIN, login, 0o600, (UNIT,)),
         File(CA, (Secret("tls-ca"),), restarts=(UNIT,)),
-        File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
     )
-    units = dict.fromkeys(cluster.nodes, (Unit(UNIT, enabled=True),))
-    return Part(files=dict.fromkeys(cluster.nodes, files), units=units, accounts=(ACCOUNT,))
+    return join([with_unit(UNIT, UNIT_FILE, dict.fromkeys(cluster.nodes, files)), Part(accounts=(ACCOUNT,))])

@@ -13,7 +13,7 @@ from quorate.design.model import FenceDesign
 from quorate.services import block_storage, compute, identity, key_manager, network, openstack, placement
 from quorate.services.blocks import watched_stores
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.parts import File, Part, Secret, Unit, join
+from quorate.services.parts import File, Part, Secret, join, with_unit
 
 UNIT, PROGRAM = "quorate-evacuation.service", "/usr/lib/quorate/evacuation"
 SETTINGS, PASSWORD, CA = (f"/etc/quorate/evacuation/{name}" for name in ("settings.json", "password", "ca.pem"))
@@ -73,11 +73,9 @@ def recovery(cluster: Cluster) -> Part:
         File(SETTINGS, (json.dumps(settings, indent=1),), restarts=(UNIT,)),
         File(PASSWORD, (Secret(openstack.account_secret(compute.NAME)),), mode=0o600, restarts=(UNIT,)),
         File(CA, (Secret("tls-ca"),), restarts=(UNIT,)),
-        File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
     )
-    units = dict.fromkeys(cluster.nodes, (Unit(UNIT, enabled=True),))
     agents = fencing.agents([each for own in devices.values() for each in own], cluster)
-    return join([agents, Part(files=dict.fromkeys(cluster.nodes, files), units=units)])
+    return join([agents, with_unit(UNIT, UNIT_FILE, dict.fromkeys(cluster.nodes, files))])
 
 
 def _device(device: FenceDesign) -> dict[str, object]:

@@ -5,7 +5,7 @@ for a limit of size, and it doesn't run between the installation and the next bo
 """
 
 from quorate.cluster.model import Cluster
-from quorate.services.parts import File, Part, Unit
+from quorate.services.parts import Part, join, with_unit
 
 UNIT = "quorate-logs.timer"
 UNIT_FILE = """\
@@ -21,9 +21,5 @@ WantedBy=timers.target
 
 def rotation(cluster: Cluster) -> Part:
     """An hourly run of logrotate on all hosts."""
-    timer = File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,))
-    return Part(
-        packages=dict.fromkeys(cluster.nodes, ("logrotate",)),
-        files=dict.fromkeys(cluster.all_hosts, (timer,)),
-        units=dict.fromkeys(cluster.all_hosts, (Unit(UNIT, enabled=True),)),
-    )
+    timers = with_unit(UNIT, UNIT_FILE, dict.fromkeys(cluster.all_hosts, ()))
+    return join([timers, Part(packages=dict.fromkeys(cluster.nodes, ("logrotate",)))])

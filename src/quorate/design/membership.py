@@ -5,7 +5,7 @@ import json
 from quorate.cluster.model import Cluster
 from quorate.services.blocks.floating_address import unfenced
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.parts import File, Part, Unit
+from quorate.services.parts import File, Part, with_unit
 
 UNIT, PROGRAM, SETTINGS = "quorate-membership.service", "/usr/lib/quorate/membership", "/etc/quorate/membership.json"
 VACANCY = "/usr/lib/quorate/await-vacancy"
@@ -48,8 +48,5 @@ def watchers(cluster: Cluster, whole: Part) -> Part:
         launcher(VACANCY, "membership/vacancy"),
         launcher(PROGRAM, "membership/daemon", restarts=(UNIT,)),
         File(SETTINGS, (json.dumps(settings, indent=1),), restarts=(UNIT,)),
-        File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
     )
-    return Part(
-        files=dict.fromkeys(cluster.nodes, files), units=dict.fromkeys(cluster.nodes, (Unit(UNIT, enabled=True),))
-    )
+    return with_unit(UNIT, UNIT_FILE, dict.fromkeys(cluster.nodes, files))

@@ -12,7 +12,7 @@ from quorate.services.blocks import backup_schedule
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.database import galera
 from quorate.services.messaging import rabbitmq
-from quorate.services.parts import Clone, File, Listener, Part, Reach, Resource, Unit, Volume, allowed
+from quorate.services.parts import Clone, File, Listener, Part, Reach, Resource, Volume, allowed, join, with_unit
 
 UNIT, PROGRAM, SETTINGS = "quorate-exporter.service", "/usr/lib/quorate/exporter", "/etc/quorate/exporter.json"
 FOLDERS = ("/", "/var/lib", "/var/log", galera.DATA, rabbitmq.DATA, "/var/lib/nova/instances")
@@ -82,18 +82,10 @@ def exporters(cluster: Cluster, whole: Part, fence_devices: Sequence[FenceDesign
         own |= {"has_servers": True} if name in cluster.compute_nodes else {}
         return json.dumps({"address": addresses[name], **own}, indent=1)
 
-    return Part(
-        files={
-            name: (
-                launcher(PROGRAM, "units/exporter", restarts=(UNIT,)),
-                File(SETTINGS, (settings(name),), restarts=(UNIT,)),
-                File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
-            )
-            for name in addresses
-        },
-        units=dict.fromkeys(addresses, (Unit(UNIT, enabled=True),)),
-        listeners={name: (Listener(port, address, "exporter", Reach.NETWORK),) for name, address in addresses.items()},
-    )
+    program = launcher(PROGRAM, "units/exporter", restarts=(UNIT,))
+    files = {name: (program, File(SETTINGS, (settings(name),), restarts=(UNIT,))) for name in addresses}
+    listeners = {name: (Listener(port, address, "exporter", Reach.NETWORK),) for name, address in addresses.items()}
+    return join([with_unit(UNIT, UNIT_FILE, files), Part(listeners=listeners)])
 
 
 def _own(host: str, cluster: Cluster, whole: Part) -> dict[str, object]:

@@ -453,6 +453,13 @@ class Part:
     """Of the site's own settings and files. Those with an error aren't in the design."""
 
 
+def with_unit(name: str, text: str, files: Mapping[str, tuple[File, ...]]) -> Part:
+    """These files by host, and on the same hosts a unit that starts at boot."""
+    unit = File(f"/etc/systemd/system/{name}", (text,), restarts=(name,))
+    units = dict.fromkeys(files, (Unit(name, enabled=True),))
+    return Part(files={host: (*own, unit) for host, own in files.items()}, units=units)
+
+
 def join(parts: Iterable[Part]) -> Part:
     """All parts as one, in their order. A host gets each package, file and unit once."""
     parts = tuple(parts)

@@ -6,7 +6,7 @@ Pacemaker doesn't manage these units, so no monitor would notice a suspended pro
 from collections.abc import Mapping, Sequence
 
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.parts import File, Part, Unit
+from quorate.services.parts import Part, Unit, join, with_unit
 
 UNIT, PROGRAM = "quorate-watchdog.service", "/usr/lib/quorate/watchdog"
 INTERVAL = 10
@@ -16,13 +16,13 @@ INTERVAL = 10
 def blueprint(units: Mapping[str, Sequence[Unit]]) -> Part:
     """The watchdogs for these units, which are by host."""
     watched = {host: [unit.name for unit in own if unit.watched] for host, own in units.items()}
-    files = {host: _files(names) for host, names in watched.items() if names}
-    return Part(files=files, units=dict.fromkeys(files, (Unit(UNIT, enabled=True),)))
+    program = launcher(PROGRAM, "units/watchdog", restarts=(UNIT,))
+    return join(with_unit(UNIT, _unit(names), {host: (program,)}) for host, names in watched.items() if names)
 
 
-def _files(units: Sequence[str]) -> tuple[File, ...]:
+def _unit(units: Sequence[str]) -> str:
     folders = "".join(f" \\\n    /sys/fs/cgroup/system.slice/{unit}" for unit in units)
-    text = f"""\
+    return f"""\
 [Unit]
 Description=Kills suspended processes of units that Pacemaker doesn't manage
 StartLimitIntervalSec=0
@@ -38,7 +38,3 @@ ProtectSystem=strict
 [Install]
 WantedBy=multi-user.target
 """
-    return (
-        launcher(PROGRAM, "units/watchdog", restarts=(UNIT,)),
-        File(f"/etc/systemd/system/{UNIT}", (text,), restarts=(UNIT,)),
-    )

@@ -3,7 +3,7 @@
 from quorate.cluster.model import Cluster, Database
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.database import mariadb
-from quorate.services.parts import File, Part, Unit
+from quorate.services.parts import Part, with_unit
 
 UNIT = "quorate-galera-eviction.service"
 FOLDER = "/usr/lib/quorate/eviction"
@@ -19,11 +19,8 @@ def eviction(database: Database, cluster: Cluster, note: str) -> Part:
     hosts = (*database.on, *filter(None, [database.arbitrator]))
     token = max(1.0, cluster.token.total_seconds())
     arguments = f"{mariadb.SOCKET} {note} {ENDED * token:g} {LOST * token:g}"
-    files = (
-        launcher(f"{FOLDER}/galera-eviction", "galera/eviction", restarts=(UNIT,)),
-        File(f"/etc/systemd/system/{UNIT}", (_unit(arguments),), restarts=(UNIT,)),
-    )
-    return Part(files=dict.fromkeys(hosts, files), units=dict.fromkeys(hosts, (Unit(UNIT, enabled=True),)))
+    program = launcher(f"{FOLDER}/galera-eviction", "galera/eviction", restarts=(UNIT,))
+    return with_unit(UNIT, _unit(arguments), dict.fromkeys(hosts, (program,)))
 
 
 def _unit(arguments: str) -> str:
