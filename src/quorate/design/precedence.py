@@ -18,7 +18,7 @@ from itertools import product
 from quorate.services import front
 from quorate.services.blocks.replicated_filesystem import clone_id
 from quorate.services.database import mariadb
-from quorate.services.parts import Clone, Order, Part, ServiceDesign, advisory
+from quorate.services.parts import Clone, Order, Part, ServiceDesign, advisory, stop_after
 
 
 def precedence(whole: Part, devices: Iterable[str]) -> Part:
@@ -50,9 +50,9 @@ def _stops(service: ServiceDesign, whole: Part) -> Iterator[Order]:
     own = [each for each in service.resources if not service.volume or each != clone_id(service.volume)]
     for volume in whole.volumes:
         if volume.name == mariadb.NAME:
-            yield from (_stop_after(resource, mariadb.SERVER, "start") for resource in own)
+            yield from (stop_after(resource, mariadb.SERVER, "start") for resource in own)
         elif not service.volume:
-            yield from (_stop_after(resource, clone_id(volume.name), "promote") for resource in own)
+            yield from (stop_after(resource, clone_id(volume.name), "promote") for resource in own)
 
 
 def _front_moves(whole: Part) -> Iterator[Order]:
@@ -61,24 +61,12 @@ def _front_moves(whole: Part) -> Iterator[Order]:
     everywhere = {each.id for each in clones if each.meta.get("clone-max") != "1"}
     addresses = _api_addresses(whole)
     if front.PUBLIC_ADDRESS in addresses:
-        yield _stop_after(front.ADDRESS, front.PUBLIC_ADDRESS, "start")
+        yield stop_after(front.ADDRESS, front.PUBLIC_ADDRESS, "start")
     for address, service in product(addresses, whole.services):
-        yield from (_stop_after(each, address, "start") for each in service.resources if each in everywhere)
+        yield from (stop_after(each, address, "start") for each in service.resources if each in everywhere)
         if moved := service.active_resource if service.volume else service.address_resource:
-            yield _stop_after(address, moved, "start")
+            yield stop_after(address, moved, "start")
 
 
 def _api_addresses(whole: Part) -> list[str]:
     return [each.id for each in whole.resources if each.id in (front.ADDRESS, front.PUBLIC_ADDRESS)]
-
-
-def _stop_after(resource: str, first: str, action: str) -> Order:
-    return Order(
-        f"{resource}-stops-after-{first}",
-        first=first,
-        first_action=action,
-        then=resource,
-        then_action="stop",
-        kind="Optional",
-        symmetrical=False,
-    )

@@ -176,6 +176,12 @@ def advisory(first: str, then: str, then_action: str = "start") -> Order:
     return Order(id_, first=first, then=then, then_action=then_action, kind="Optional", symmetrical=False)
 
 
+def stop_after(resource: str, first: str, action: str, name: str = "") -> Order:
+    """Stops a resource after an action of `first`, if both are due. `name` stands for `first` in the id."""
+    id_ = f"{resource}-stops-after-{name or first}"
+    return Order(id_, first, resource, first_action=action, then_action="stop", kind="Optional", symmetrical=False)
+
+
 @dataclass(frozen=True)
 class Location:
     """A resource's score on one node. With `probed=False` Pacemaker never probes for the resource there."""

@@ -30,7 +30,19 @@ from quorate.services.blocks.replicated_filesystem import (
     with_primary,
 )
 from quorate.services.openstack.volume_placement import placement
-from quorate.services.parts import File, Listener, Order, Part, Primitive, Reach, Unit, Volume, join, operations
+from quorate.services.parts import (
+    File,
+    Listener,
+    Order,
+    Part,
+    Primitive,
+    Reach,
+    Unit,
+    Volume,
+    join,
+    operations,
+    stop_after,
+)
 
 VOLUME = "volumes"
 """Not the service's name, as the others: Pacemaker's name for cinder-volume would be that of the replicated volume."""
@@ -74,15 +86,7 @@ def blueprint(block_storage: BlockStorage, program: str, cluster: Cluster) -> Pa
                     # Servers wait for the address, and cinder-volume takes much processor time to start.
                     Order(f"{program}-after-address", first=ADDRESS, then=f"{program}-clone", symmetrical=False),
                     # Only if both stop: the address alone can start again while cinder-volume runs.
-                    Order(
-                        f"{ADDRESS}-stops-after-{program}",
-                        first=f"{program}-clone",
-                        first_action="stop",
-                        then=ADDRESS,
-                        then_action="stop",
-                        kind="Optional",
-                        symmetrical=False,
-                    ),
+                    stop_after(ADDRESS, f"{program}-clone", "stop", name=program),
                 ),
             ),
         ]

@@ -14,8 +14,12 @@ can't be killed. A monitor that reads from the disk isn't an alternative: it wou
 or need a long time-out.
 """
 
+from ipaddress import IPv4Interface
+
 from quorate.cluster.model import BlockStorage, Cluster, Database, Image, Messaging, Use
 from quorate.services.blocks.agents import python_agent, shell_agent
+from quorate.services.blocks.floating_address import floating_address
+from quorate.services.blocks.links import avoid_dead_link, network_of
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.slow_nodes import stretched
@@ -33,6 +37,7 @@ from quorate.services.parts import (
     Secret,
     Unit,
     Volume,
+    join,
     operations,
 )
 
@@ -119,6 +124,20 @@ def replicated_filesystem(volume: Volume, cluster: Cluster, mount: Primitive | N
             *_on_primary(backing_disk_id(volume.name), volume, cluster),
         ),
     )
+
+
+def single_server(server: Primitive, volume: Volume, address: str, vip: IPv4Interface, cluster: Cluster) -> Part:
+    """A volume, and on its primary a server with a floating address. `address` is the id of that resource."""
+    constraints = (
+        with_primary(address, volume.name),
+        *avoid_dead_link(clone_id(volume.name), network_of(vip, cluster), cluster, role=PROMOTED),
+        *only_on(server.id, volume.hosts, cluster),
+        with_primary(server.id, volume.name),
+        Order(f"{server.id}-after-filesystem", first=filesystem_id(volume.name), then=server.id),
+        Order(f"{server.id}-after-address", first=address, then=server.id, symmetrical=False),
+    )
+    own = Part(resources=(server,), constraints=constraints)
+    return join([replicated_filesystem(volume, cluster), floating_address(address, vip, volume.hosts, cluster), own])
 
 
 def _on_primary(resource: str, volume: Volume, cluster: Cluster) -> tuple[Constraint, ...]:

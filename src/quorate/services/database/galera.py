@@ -24,17 +24,19 @@ and OpenStack's services repeat only a few of them. That happens only in the mom
 the last transactions end on the old writer (`quorate.node.agents.galera_server`).
 """
 
+from dataclasses import replace
+
 from quorate.cluster.model import Cluster, Database
 from quorate.node.backups import marks
 from quorate.services import front
 from quorate.services.blocks.agents import python_agent
 from quorate.services.blocks.backup_schedule import schedule
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.blocks.only_on import only_on
+from quorate.services.blocks.only_on import one_on_each
 from quorate.services.database import database_settings, galera_members, mariadb
 from quorate.services.database.galera_eviction import eviction
 from quorate.services.database.galera_members import REPLICATION_PORT
-from quorate.services.parts import Clone, File, Listener, Location, Part, Reach, ServiceDesign, Unit, join
+from quorate.services.parts import File, Listener, Location, Part, Reach, ServiceDesign, Unit, join
 
 SERVERS = f"{mariadb.SERVER}-clone"
 DATA = "/var/lib/quorate-galera"
@@ -57,17 +59,16 @@ def blueprint(database: Database, cluster: Cluster) -> Part:
     """The whole service on the hosts of `database.on`, and the arbitrator."""
     own = database_settings.read(database.settings)
     servers = {host: f"{cluster.internal_address(host)}:{database.port}" for host in database.on}
-    meta = {"interleave": "true", "ordered": "false", "clone-max": str(len(database.on)), "clone-node-max": "1"}
     return join(
         [
             front.balanced_address(mariadb.ADDRESS, database.vip, cluster),
+            one_on_each(SERVERS, mariadb.server("galera-server", cluster), database.on, cluster),
             Part(
                 packages=dict.fromkeys(database.on, ("mariadb-server", *mariadb.BACKUP_PACKAGES)),
                 files={host: _files(host, database, cluster) for host in database.on},
                 units=dict.fromkeys(database.on, (Unit(mariadb.UNIT, enabled=False), Unit(STATE_UNIT, enabled=True))),
                 problems=own.refused,
-                resources=(Clone(SERVERS, mariadb.server("galera-server", cluster), meta=meta),),
-                constraints=(*only_on(SERVERS, database.on, cluster), *_address_away_from_writer(database)),
+                constraints=_address_away_from_writer(database),
                 services=(_service_design(database, cluster),),
                 listeners={host: _listeners(host, database, cluster) for host in cluster.nodes},
                 balancing={host: (routing(host, servers, database, cluster),) for host in cluster.nodes},
@@ -94,20 +95,13 @@ def _states(database: Database, cluster: Cluster) -> dict[str, str]:
 
 
 def _service_design(database: Database, cluster: Cluster) -> ServiceDesign:
-    return ServiceDesign(
-        name=mariadb.NAME,
-        address=database.vip.ip,
-        port=database.port,
-        hosts=database.on,
+    return replace(
+        mariadb.service_design(database),
         resources=(SERVERS,),
-        active_resource=mariadb.SERVER,
         volume=None,
-        units=(mariadb.UNIT,),
-        variables=mariadb.VARIABLES | dict(database_settings.read(database.settings).dynamic),
         address_resource=mariadb.ADDRESS,
         servers=_states(database, cluster),
         arbitrator=database.arbitrator or "",
-        backup_every=mariadb.backup_interval(database),
     )
 
 

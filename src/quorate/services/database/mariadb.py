@@ -27,17 +27,7 @@ from dataclasses import replace
 from quorate.cluster.model import Cluster, Database
 from quorate.services.blocks.agents import UNIT_SECTION, python_agent, restart_once
 from quorate.services.blocks.backup_schedule import schedule
-from quorate.services.blocks.floating_address import floating_address
-from quorate.services.blocks.links import avoid_dead_link, network_of
-from quorate.services.blocks.only_on import only_on
-from quorate.services.blocks.replicated_filesystem import (
-    PROMOTED,
-    clone_id,
-    filesystem_id,
-    numbered,
-    replicated_filesystem,
-    with_primary,
-)
+from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_id, numbered, single_server
 from quorate.services.blocks.slow_nodes import interval, stretched, timeout
 from quorate.services.database import database_settings
 from quorate.services.database.database_settings import OwnVariables
@@ -104,22 +94,8 @@ MIB = 1024**2
 
 def blueprint(database: Database, cluster: Cluster) -> Part:
     """The whole service on the two hosts of `database.on`."""
-    data = volume(database, cluster)
-    return join(
-        [
-            replicated_filesystem(data, cluster),
-            floating_address(ADDRESS, database.vip, database.on, cluster),
-            Part(
-                constraints=(
-                    with_primary(ADDRESS, NAME),
-                    *avoid_dead_link(clone_id(NAME), network_of(database.vip, cluster), cluster, role=PROMOTED),
-                )
-            ),
-            _server(database, cluster),
-            Part(services=(_service_design(database),)),
-            schedule(database, cluster, UNIT, SOCKET),
-        ]
-    )
+    resources = single_server(server("mariadb", cluster), volume(database, cluster), ADDRESS, database.vip, cluster)
+    return join([resources, _hosts(database), schedule(database, cluster, UNIT, SOCKET)])
 
 
 def promote_after_database(other: str, cluster: Cluster) -> tuple[Order, ...]:
@@ -178,7 +154,7 @@ def files(own: OwnVariables, configuration: str, drop_in: str) -> tuple[File, ..
     )
 
 
-def _server(database: Database, cluster: Cluster) -> Part:
+def _hosts(database: Database) -> Part:
     own = database_settings.read(database.settings)
     return Part(
         packages=dict.fromkeys(database.on, ("mariadb-server", *(BACKUP_PACKAGES if database.backup else ()))),
@@ -192,17 +168,12 @@ def _server(database: Database, cluster: Cluster) -> Part:
         listeners=dict.fromkeys(
             database.on, (Listener(database.port, str(database.vip.ip), "mariadbd", Reach.NETWORK, user="mysql"),)
         ),
-        resources=(server("mariadb", cluster),),
-        constraints=(
-            *only_on(SERVER, database.on, cluster),
-            with_primary(SERVER, NAME),
-            Order(f"{SERVER}-after-filesystem", first=filesystem_id(NAME), then=SERVER),
-            Order(f"{SERVER}-after-address", first=ADDRESS, then=SERVER, symmetrical=False),
-        ),
+        services=(service_design(database),),
     )
 
 
-def _service_design(database: Database) -> ServiceDesign:
+def service_design(database: Database) -> ServiceDesign:
+    """The service on DRBD."""
     return ServiceDesign(
         name=NAME,
         address=database.vip.ip,

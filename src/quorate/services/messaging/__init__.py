@@ -38,13 +38,14 @@ from quorate.services.blocks import node_programs
 from quorate.services.blocks.floating_address import floating_address
 from quorate.services.blocks.links import avoid_dead_link, network_of
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.blocks.only_on import only_on
+from quorate.services.blocks.only_on import one_on_each, only_on
 from quorate.services.blocks.replicated_filesystem import (
     PROMOTED,
     clone_id,
     filesystem_id,
     numbered,
     replicated_filesystem,
+    single_server,
     with_primary,
 )
 from quorate.services.blocks.slow_nodes import interval, timeout
@@ -86,18 +87,8 @@ VOLUME_MINOR = 1
 
 def blueprint(messaging: Messaging, cluster: Cluster) -> Part:
     """The whole service, as a cluster or as a single broker (`messaging.replicated_by`)."""
-    return join(
-        [
-            _hosts(messaging, cluster),
-            _single(messaging, cluster) if rabbitmq.is_single(messaging) else _clustered(messaging, cluster),
-            Part(services=(_service_design(messaging, cluster),)),
-        ]
-    )
-
-
-def volume(messaging: Messaging, cluster: Cluster) -> Volume:
-    """The volume with the single broker's data."""
-    return numbered(VOLUME_MINOR, NAME, messaging, rabbitmq.DATA, "rabbitmq", cluster)
+    brokers = _single(messaging, cluster) if rabbitmq.is_single(messaging) else _clustered(messaging, cluster)
+    return join([_hosts(messaging, cluster), brokers, Part(services=(_service_design(messaging, cluster),))])
 
 
 def peers(services: Mapping[str, ServiceDesign]) -> dict[str, str]:
@@ -152,40 +143,16 @@ kombu_reconnect_splay = 0.5
 
 def _clustered(messaging: Messaging, cluster: Cluster) -> Part:
     """A broker on every host. All start at once, because each waits for the others."""
-    meta = {
-        "interleave": "true",
-        "ordered": "false",
-        "clone-max": str(len(messaging.on)),
-        "clone-node-max": "1",
-    }
-    return Part(
-        resources=(Clone(BROKERS, _broker(cluster), meta=meta),),
-        constraints=(*only_on(BROKERS, messaging.on, cluster), *_after_database(BROKERS, cluster)),
-    )
+    brokers = one_on_each(BROKERS, _broker(cluster), messaging.on, cluster)
+    return join([brokers, Part(constraints=_after_database(BROKERS, cluster))])
 
 
 def _single(messaging: Messaging, cluster: Cluster) -> Part:
     """A broker on the volume's primary, with a floating address."""
     assert messaging.vip is not None, "the defaults set an address for a single broker"
-    return join(
-        [
-            replicated_filesystem(volume(messaging, cluster), cluster),
-            floating_address(ADDRESS, messaging.vip, messaging.on, cluster),
-            Part(
-                resources=(_broker(cluster),),
-                constraints=(
-                    with_primary(ADDRESS, NAME),
-                    *avoid_dead_link(clone_id(NAME), network_of(messaging.vip, cluster), cluster, role=PROMOTED),
-                    *only_on(BROKER, messaging.on, cluster),
-                    with_primary(BROKER, NAME),
-                    Order(f"{BROKER}-after-filesystem", first=filesystem_id(NAME), then=BROKER),
-                    Order(f"{BROKER}-after-address", first=ADDRESS, then=BROKER, symmetrical=False),
-                    *mariadb.promote_after_database(NAME, cluster),
-                    *_after_database(BROKER, cluster),
-                ),
-            ),
-        ]
-    )
+    data = numbered(VOLUME_MINOR, NAME, messaging, rabbitmq.DATA, "rabbitmq", cluster)
+    orders = (*mariadb.promote_after_database(NAME, cluster), *_after_database(BROKER, cluster))
+    return join([single_server(_broker(cluster), data, ADDRESS, messaging.vip, cluster), Part(constraints=orders)])
 
 
 def _after_database(resource: str, cluster: Cluster) -> tuple[Order, ...]:
