@@ -18,7 +18,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from ipaddress import IPv4Address
 from itertools import chain
 
-from quorate.cluster.model import Cluster, Network, Node
+from quorate.cluster.model import Cluster
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.parts import File, Listener, Part, Reach, Unit
 
@@ -147,23 +147,15 @@ def _allowed(listener: Listener, cluster: Cluster) -> Iterator[str]:
         hosts = cluster.all_hosts.values()
         yield from (str(link.address.ip) for host in hosts for link in host.links.values())
         return
-    for network in _networks(listener.address, cluster):
+    for network in cluster.networks.values():
+        if listener.address != ANY_ADDRESS and IPv4Address(listener.address) not in network.cidr:
+            continue
         match listener.reach:
             case Reach.CLUSTER:
-                yield from (str(each.address_on(network.name)) for each in _linked(network, cluster))
+                linked = (each for each in cluster.nodes.values() if network.name in each.links)
+                yield from (str(each.address_on(network.name)) for each in linked)
             case Reach.NETWORK | Reach.CLOUD:
                 yield from map(str, (network.cidr, *network.subnets))
-
-
-def _networks(address: str, cluster: Cluster) -> Iterator[Network]:
-    """The networks of an address."""
-    for network in cluster.networks.values():
-        if address == ANY_ADDRESS or IPv4Address(address) in network.cidr:
-            yield network
-
-
-def _linked(network: Network, cluster: Cluster) -> Iterator[Node]:
-    return (each for each in cluster.nodes.values() if network.name in each.links)
 
 
 UNIT_FILE = f"""\

@@ -6,9 +6,10 @@ A blueprint is a pure function `(service, cluster) -> Part`. `design` joins the 
 
 import enum
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from ipaddress import IPv4Address
-from typing import Self, TypeVar
+from itertools import chain
+from typing import Any, Self, TypeVar
 
 from quorate.cluster.findings import Problem
 
@@ -469,23 +470,11 @@ def with_unit(name: str, text: str, files: Mapping[str, tuple[File, ...]]) -> Pa
 def join(parts: Iterable[Part]) -> Part:
     """All parts as one, in their order. A host gets each package, file and unit once."""
     parts = tuple(parts)
-    return Part(
-        packages=_by_host(part.packages for part in parts),
-        files=_by_host(part.files for part in parts),
-        units=_by_host(part.units for part in parts),
-        volumes=tuple(volume for part in parts for volume in part.volumes),
-        resources=tuple(resource for part in parts for resource in part.resources),
-        constraints=tuple(constraint for part in parts for constraint in part.constraints),
-        services=tuple(service for part in parts for service in part.services),
-        listeners=_by_host(part.listeners for part in parts),
-        backends=tuple(backend for part in parts for backend in part.backends),
-        balancing=_by_host(part.balancing for part in parts),
-        schemas=tuple(schema for part in parts for schema in part.schemas),
-        keys=tuple(repository for part in parts for repository in part.keys),
-        endpoints=tuple(endpoint for part in parts for endpoint in part.endpoints),
-        accounts=tuple(account for part in parts for account in part.accounts),
-        problems=tuple(problem for part in parts for problem in part.problems),
-    )
+    joined: dict[str, Any] = {}
+    for each in fields(Part):
+        values = [getattr(part, each.name) for part in parts]
+        joined[each.name] = _by_host(values) if each.default_factory is dict else tuple(chain(*values))
+    return Part(**joined)
 
 
 def _by_host(mappings: Iterable[Mapping[str, tuple[T, ...]]]) -> dict[str, tuple[T, ...]]:

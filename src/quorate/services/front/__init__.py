@@ -93,18 +93,13 @@ def blueprint(
 ) -> Part:
     """HAProxy on all nodes with these backends and sections (`Part.balancing`), and the address of the backends."""
     hosts, balancing = tuple(cluster.nodes), balancing or {}
-    return join(
-        [
-            _balancers(cluster),
-            *(_addresses(cluster) if backends else ()),
-            Part(
-                packages=dict.fromkeys(hosts, ("haproxy",)),
-                files={host: _files(host, cluster, backends, balancing.get(host, ())) for host in hosts},
-                units=dict.fromkeys(hosts, (Unit(UNIT, enabled=False, restarts_itself=True),)),
-                listeners={host: _listeners(host, cluster, backends) for host in hosts},
-            ),
-        ]
+    installed = Part(
+        packages=dict.fromkeys(hosts, ("haproxy",)),
+        files={host: _files(host, cluster, backends, balancing.get(host, ())) for host in hosts},
+        units=dict.fromkeys(hosts, (Unit(UNIT, enabled=False, restarts_itself=True),)),
+        listeners={host: _listeners(host, cluster, backends) for host in hosts},
     )
+    return join([_balancers(cluster), *(_addresses(cluster) if backends else ()), installed])
 
 
 def _addresses(cluster: Cluster) -> Iterator[Part]:
@@ -126,20 +121,15 @@ def _drain(resource: str, address: IPv4Interface, cluster: Cluster) -> Part:
 def balanced_address(resource: str, address: IPv4Interface, cluster: Cluster, *, drains: bool = False) -> Part:
     """An address on which every HAProxy listens. It needs fencing only where no ARP probe can find its last owner."""
     fenced = network_of(address, cluster).link != "ethernet"
-    return join(
-        [
-            floating_address(resource, address, cluster.nodes, cluster, drains=drains, fenced=fenced),
-            Part(
-                constraints=(
-                    Colocation(f"{resource}-with-balancer", resource, BALANCERS),
-                    # Advisory, for the start and stop of a node. With a mandatory order a restart of the balancer would
-                    # also restart the address.
-                    Order(f"{resource}-after-balancer", first=BALANCERS, then=resource, kind="Optional"),
-                    *_avoid_dead_links(resource, address, cluster),
-                )
-            ),
-        ]
+    constraints = (
+        Colocation(f"{resource}-with-balancer", resource, BALANCERS),
+        # Advisory, for the start and stop of a node. With a mandatory order a restart of the balancer would also
+        # restart the address.
+        Order(f"{resource}-after-balancer", first=BALANCERS, then=resource, kind="Optional"),
+        *_avoid_dead_links(resource, address, cluster),
     )
+    own = floating_address(resource, address, cluster.nodes, cluster, drains=drains, fenced=fenced)
+    return join([own, Part(constraints=constraints)])
 
 
 def _avoid_dead_links(resource: str, address: IPv4Interface, cluster: Cluster) -> tuple[Constraint, ...]:

@@ -102,37 +102,28 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
     managed = [program for program in service.programs if program not in service.workers]
     clones = tuple(f"{service.name}-{program.name}-clone" for program in managed)
     needs_tables = service.needs_tables or any(not program.wsgi for program in service.programs)
-    return join(
-        [
-            Part(
-                packages=dict.fromkeys(on, service.packages),
-                files=dict.fromkeys(
-                    on, (own_files.listing(service.name, own, units), *main, *service.files, *own, *key)
-                ),
-                problems=(*problems, *own_problems),
-                schemas=tuple(replace(schema, clones=clones, comes_first=needs_tables) for schema in service.schemas),
-                keys=service.keys,
-                endpoints=service.endpoints,
-                accounts=service.accounts,
-            ),
-            *(_program(service, program, on, cluster) for program in service.programs),
-            Part(
-                services=(
-                    ServiceDesign(
-                        name=service.name,
-                        address=cluster.front.ip,
-                        port=service.programs[0].front_port or service.programs[0].port,
-                        hosts=on,
-                        resources=(*service.volume_resources, *clones),
-                        active_resource=service.active_resource,
-                        volume=service.volume,
-                        needs_volume=service.needs_volume,
-                        units=units,
-                    ),
-                )
-            ),
-        ]
+    design = ServiceDesign(
+        name=service.name,
+        address=cluster.front.ip,
+        port=service.programs[0].front_port or service.programs[0].port,
+        hosts=on,
+        resources=(*service.volume_resources, *clones),
+        active_resource=service.active_resource,
+        volume=service.volume,
+        needs_volume=service.needs_volume,
+        units=units,
     )
+    shared = Part(
+        packages=dict.fromkeys(on, service.packages),
+        files=dict.fromkeys(on, (own_files.listing(service.name, own, units), *main, *service.files, *own, *key)),
+        problems=(*problems, *own_problems),
+        schemas=tuple(replace(schema, clones=clones, comes_first=needs_tables) for schema in service.schemas),
+        keys=service.keys,
+        endpoints=service.endpoints,
+        accounts=service.accounts,
+        services=(design,),
+    )
+    return join([shared, *(_program(service, program, on, cluster) for program in service.programs)])
 
 
 def configuration(
