@@ -20,7 +20,7 @@ def write(spec: LabSpec, folder: Path, config: Path, namespace: Namespace) -> No
         config: the configuration file, ssh_config(5).
         namespace: the lab's network.
     """
-    key = folder / "ssh_key"
+    key, known_hosts = folder / "ssh_key", folder / "known_hosts"
     if not key.exists():
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "quorate-lab", "-f", key)
     public = key.with_suffix(".pub").read_text()
@@ -30,11 +30,11 @@ def write(spec: LabSpec, folder: Path, config: Path, namespace: Namespace) -> No
         host_key = seed.write(spec, machine.name, folder / machine.name, public)
         known += f"{machine.name} {host_key}\n"
         hosts += f"Host {machine.name}\n  HostName {spec.lab_address(machine.name)}\n"
-        hosts += f"  HostKeyAlias {machine.name}\n{user}  IdentityFile {_quoted(key)}\n  IdentitiesOnly yes\n"
-        hosts += f"  UserKnownHostsFile {_quoted(folder / 'known_hosts')}\n  StrictHostKeyChecking yes\n"
+        hosts += f'  HostKeyAlias {machine.name}\n{user}  IdentityFile "{key}"\n  IdentitiesOnly yes\n'
+        hosts += f'  UserKnownHostsFile "{known_hosts}"\n  StrictHostKeyChecking yes\n'
         # A machine that loses its power closes no connection: without these options, a session to it would never end.
         hosts += "  ConnectTimeout 10\n  ServerAliveInterval 3\n  ServerAliveCountMax 3\n\n"
-    (folder / "known_hosts").write_text(known)
+    known_hosts.write_text(known)
     config.write_text(hosts + _from_outside(config, namespace))
 
 
@@ -42,10 +42,6 @@ def _from_outside(config: Path, namespace: Namespace) -> str:
     """A client outside the lab's network goes through a second one inside. Its own network has other hosts."""
     inner = shlex.join(map(str, namespace.argv("ssh", "-F", config, "-W", "127.0.0.1:22"))).replace("%", "%%")
     return f'Match exec "test ! /proc/self/ns/net -ef {namespace.path}"\n  ProxyCommand {inner} -l %r %n\n'
-
-
-def _quoted(path: Path) -> str:
-    return f'"{path}"'
 
 
 def is_answering(address: str) -> bool:

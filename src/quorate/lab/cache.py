@@ -39,7 +39,7 @@ def cached(kind: str, identity: str, mebibytes: int, build: Callable[[Path], Non
     folder = root() / kind
     folder.mkdir(parents=True, exist_ok=True)
     complete = folder / identity
-    with _lock(folder / f".{identity}.lock"):
+    with locked(folder / f".{identity}.lock"):
         if not complete.exists():
             free = shutil.disk_usage(folder).free >> 20
             if free < mebibytes:
@@ -63,7 +63,8 @@ def cached(kind: str, identity: str, mebibytes: int, build: Callable[[Path], Non
 
 
 @contextlib.contextmanager
-def _lock(path: Path) -> Iterator[None]:
+def locked(path: Path) -> Iterator[None]:
+    """Holds a lock file, after waiting for other processes."""
     with path.open("w") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         yield

@@ -70,6 +70,15 @@ def run_long(argv: Sequence[str | Path], log: Path, todo: str) -> None:
         raise LabError(f"`{argv[0]}` failed with status {status}:\n{tail}", where="this machine", todo=todo)
 
 
+def extract(suite: str, packages: Sequence[str], apt_option: str, folder: Path) -> Path:
+    """Unpacks Debian packages below a folder, and returns the root of their files. Raises LabError."""
+    tree = folder / "tree"
+    argv = ["mmdebstrap", "--variant=extract", f"--include={','.join(packages)}", f"--aptopt={apt_option}", suite]
+    todo = "check that this host reaches Debian's archive, and that /tmp is writable"
+    run_long([*argv, tree], folder / "fetch.log", todo)
+    return tree
+
+
 def _wait(process: subprocess.Popen[bytes]) -> int:
     while not _CANCELLED.is_set():
         with contextlib.suppress(subprocess.TimeoutExpired):

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from quorate.errors import LabError
 from quorate.lab.cache import NoRoom, cached
-from quorate.lab.command import run, run_long
+from quorate.lab.command import extract, run
 
 SUITES = ("sid", "trixie")
 """Debian suites, in the order in which their kernels are tried."""
@@ -68,20 +68,8 @@ def find(say: Callable[[str], None], suites: tuple[str, ...] = SUITES) -> Kernel
 
 
 def _fetch(suite: str, building: Path) -> None:
-    tree = building / "tree"
     # Mirrors of sid are often older than the archive's "Valid-Until". The signature is still checked.
-    run_long(
-        [
-            "mmdebstrap",
-            "--variant=extract",
-            "--include=user-mode-linux",
-            '--aptopt=Acquire::Check-Valid-Until "false"',
-            suite,
-            tree,
-        ],
-        building / "fetch.log",
-        todo="check that this host reaches Debian's archive, and that /tmp is writable",
-    )
+    tree = extract(suite, ["user-mode-linux"], 'Acquire::Check-Valid-Until "false"', building)
     # The binary needs the C library of its suite, from the same download. Its path is that after the build (`cached`).
     binary = building / "linux.uml"
     binary.write_bytes((tree / "usr/bin/linux.uml").read_bytes())

@@ -66,6 +66,8 @@ class Lab:
         self.namespace = Namespace(f"quorate-{identity}")
         self.ssh_config = self.folder.parent / "ssh_config"
         self._other_host = OtherHost(self.namespace, self.folder)
+        self._file, self._damage_file = self.folder / "lab.json", self.folder / "damage.json"
+        self._processors = Process(self.folder / "processors.process")
 
     def exists(self) -> bool:
         """Whether there is a lab, complete or not."""
@@ -355,15 +357,7 @@ class Lab:
             if self.machine(name).regain_power():
                 self.power_on(name)
 
-    @property
-    def _damage_file(self) -> Path:
-        return self.folder / "damage.json"
-
     # The lab's description, saved in its folder
-
-    @property
-    def _file(self) -> Path:
-        return self.folder / "lab.json"
 
     def _read(self) -> dict[str, Any]:
         if not self.exists():
@@ -422,10 +416,6 @@ class Lab:
         if self._bmc(name).pid() is None:
             argv = self.namespace.argv(sys.executable, "-m", "quorate.lab.bmc", self.folder, name)
             self._bmc(name).start(argv, self.folder / name / "bmc.output")
-
-    @property
-    def _processors(self) -> Process:
-        return Process(self.folder / "processors.process")
 
     def _start_processors(self) -> None:
         if self._processors.pid() is None:

@@ -8,14 +8,12 @@ Its state is in its folder, so that every process (a command, a BMC) can read an
     console      output of kernel and systemd
 """
 
-import contextlib
 import enum
-import fcntl
 import time
 from collections import deque
-from collections.abc import Iterator
 from pathlib import Path
 
+from quorate.lab.cache import locked
 from quorate.lab.network import Namespace
 from quorate.lab.process import Process
 from quorate.lab.spec import LabSpec
@@ -43,11 +41,9 @@ class Machine:
         self.spec, self.name, self.folder = spec, name, folder
         self._system = system(spec, name, folder, memory, namespace)
         self._process = Process(folder / "process")
-
-    @property
-    def console(self) -> Path:
+        self._lock, self._powerless = folder / "lock", folder / "powerless"
+        self.console = folder / "console"
         """The file with all output since the lab was created."""
-        return self.folder / "console"
 
     def prepare(self) -> None:
         """Creates its disks."""
@@ -55,7 +51,7 @@ class Machine:
 
     def power_on(self, boot: Boot) -> None:
         """Switches the machine on; it starts at once, unless it runs already or has no power."""
-        with self._lock():
+        with locked(self._lock):
             (self.folder / "power").write_text("on")
             if self._process.pid() is None and not self.is_powerless():
                 self._system.start(boot)
@@ -66,7 +62,7 @@ class Machine:
 
     def power_off(self) -> None:
         """Cuts the power: memory and unfinished writes are lost. Returns when the machine is off."""
-        with self._lock():
+        with locked(self._lock):
             (self.folder / "power").write_text("off")
             self._system.kill()
 
@@ -76,24 +72,24 @@ class Machine:
 
     def reset(self) -> None:
         """Removes what is left of a system that has ended: a container's addresses would still answer."""
-        with self._lock():
+        with locked(self._lock):
             if self._process.pid() is None:
                 self._system.kill()
 
     def lose_power(self) -> None:
         """The power supply fails: as `power_off`, but the switch keeps its position. Returns when it is off."""
-        with self._lock():
+        with locked(self._lock):
             self._powerless.touch()
             self._system.kill()
 
     def freeze(self) -> None:
         """Suspends the machine, with its power on. Does nothing if it is off."""
-        with self._lock():
+        with locked(self._lock):
             self._system.freeze()
 
     def thaw(self) -> None:
         """Resumes the machine. Does nothing if it runs or is off."""
-        with self._lock():
+        with locked(self._lock):
             self._system.thaw()
 
     def regain_power(self) -> bool:
@@ -139,16 +135,6 @@ class Machine:
             file.seek(max(0, self.console.stat().st_size - 200 * lines))
             return list(deque(file.read().decode(errors="replace").splitlines(), maxlen=lines))
 
-    @property
-    def _powerless(self) -> Path:
-        return self.folder / "powerless"
-
     def _is_switched_on(self) -> bool:
         power = self.folder / "power"
         return not self.is_powerless() and power.exists() and power.read_text() == "on"
-
-    @contextlib.contextmanager
-    def _lock(self) -> Iterator[None]:
-        with (self.folder / "lock").open("w") as file:
-            fcntl.flock(file, fcntl.LOCK_EX)
-            yield

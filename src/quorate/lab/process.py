@@ -57,12 +57,11 @@ class Process:
                 os.killpg(pid, number)
 
     def kill(self) -> None:
-        """Kills the whole group and waits until its leader has ended. Raises LabError after 10 s."""
+        """Kills the whole group and waits until its leader has ended. Raises LabError after `END_SECONDS`."""
         pid = self.pid()
         if pid is None:
             return
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(pid, signal.SIGKILL)
+        self.signal(signal.SIGKILL)
         if not until(lambda: self.pid() is None, END_SECONDS, 0.005):  # wait(2) works only for a child
             raise LabError(f"process {pid} still runs {END_SECONDS} s after SIGKILL", where=str(self.file))
 

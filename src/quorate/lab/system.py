@@ -33,27 +33,21 @@ class System(Protocol):
 
     def prepare(self) -> None:
         """Creates the disks that are missing."""
-        ...
 
     def start(self, boot: Boot) -> None:
         """Boots it."""
-        ...
 
     def kill(self) -> None:
         """Ends it at once. Returns when it has ended."""
-        ...
 
     def freeze(self) -> None:
         """Suspends it. Does nothing if it is off."""
-        ...
 
     def thaw(self) -> None:
         """Resumes it. Does nothing if it runs or is off."""
-        ...
 
     def erase(self) -> None:
         """Removes the content of its disks."""
-        ...
 
 
 def system(spec: LabSpec, name: str, folder: Path, memory: Path, namespace: Namespace) -> System:

@@ -23,7 +23,7 @@ from importlib import resources
 from pathlib import Path
 
 from quorate.lab.cache import cached
-from quorate.lab.command import run, run_long
+from quorate.lab.command import extract, run, run_long
 from quorate.lab.image import SUITE
 
 PACKAGES = ("busybox-static", "linux-image-cloud-amd64")
@@ -71,19 +71,7 @@ def build() -> Guest:
 
 
 def _build(folder: Path) -> None:
-    tree, root = folder / "tree", folder / "root"
-    run_long(
-        [
-            "mmdebstrap",
-            "--variant=extract",
-            f"--include={','.join(PACKAGES)}",
-            '--aptopt=APT::Install-Recommends "false"',
-            SUITE,
-            tree,
-        ],
-        folder / "fetch.log",
-        todo="check that this host reaches Debian's archive, and that /tmp is writable",
-    )
+    tree, root = extract(SUITE, PACKAGES, 'APT::Install-Recommends "false"', folder), folder / "root"
     busybox = tree / "usr/bin/busybox"
     for name in ("bin", "config", "dev", "modules", "proc", "sys"):
         (root / name).mkdir(parents=True)
