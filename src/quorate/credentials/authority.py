@@ -108,15 +108,12 @@ class Authority:
         A new CA is named after the site, with this title.
         """
         self.folder, self._wanted, self._now, self._title = folder, wanted, now, title
-
-    @property
-    def ca(self) -> Path:
+        self.ca = folder / CA
         """The file with the CA certificates that clients trust."""
-        return self.folder / CA
 
     @property
     def public_ca(self) -> Path:
-        """The same for the public endpoints."""
+        """The same as `ca`, for the public endpoints."""
         own = self.folder / PUBLIC_CA
         return own if PUBLIC in self._wanted and own.exists() else self.ca
 

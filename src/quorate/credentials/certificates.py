@@ -14,6 +14,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric.types import PrivateKeyTypes
 
+from quorate.credentials.secrets import opened
 from quorate.errors import InputError, Refused
 
 LARGEST = 1 << 20
@@ -84,19 +85,7 @@ def read_pair(path: Path) -> Pair:
 
 def read(path: Path, *, private: bool) -> bytes:
     """Reads a file. Raises InputError, and Refused if a private file is accessible to other users."""
-    try:
-        # O_NONBLOCK: opening a pipe must not wait for a writer
-        descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
-    except FileNotFoundError:
-        raise InputError(
-            "this certificate doesn't exist yet", where=str(path), todo="Run `quorate init` to create it."
-        ) from None
-    except OSError as error:
-        raise InputError(f"can't read this certificate: {error.strerror}", where=str(path)) from None
-    with open(descriptor, "rb") as file:  # noqa: PTH123
-        status = os.fstat(descriptor)
-        if not stat.S_ISREG(status.st_mode):
-            raise InputError("this certificate is not a regular file", where=str(path))
+    with opened(path, "certificate", "Run `quorate init` to create it.") as (descriptor, status):
         if private and status.st_mode & 0o077:
             raise Refused(
                 f"other users can read or change this key (mode {stat.S_IMODE(status.st_mode):04o})",
@@ -104,7 +93,7 @@ def read(path: Path, *, private: bool) -> bytes:
                 means="The key may have been copied or replaced.",
                 todo=f"Replace certificate and key. If you are sure that they are safe: chmod 600 {path}",
             )
-        return file.read(LARGEST)
+        return os.read(descriptor, LARGEST)
 
 
 def certificates(path: Path, content: bytes) -> list[x509.Certificate]:

@@ -12,7 +12,7 @@ import stat
 import string
 import struct
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -79,14 +79,9 @@ _KINDS = {
         "certificates in PEM format and nothing else, at most 8 KiB",
         todo="Write the certificate of the BMC's CA, or its self-signed one, into this file, with mode 600.",
     ),
-    re.compile(r"drbd-[a-z0-9-]+"): _Kind(
-        # drbd.conf(5), "shared-secret": at most 64 characters; no quotes, because drbd.conf quotes it
-        lambda: _word(32),
-        re.compile(rb"[A-Za-z0-9_-]{16,64}"),
-        "16 to 64 letters and digits",
-    ),
-    re.compile(r"(sql|messaging|dashboard|compute|identity(?!-admin$))-[a-z0-9-]+"): _Kind(
-        # Used in URLs and in oslo.config's files, where `$`, `%` and `@` have a meaning.
+    re.compile(r"(drbd|sql|messaging|dashboard|compute|identity(?!-admin$))-[a-z0-9-]+"): _Kind(
+        # drbd.conf(5), "shared-secret": at most 64 characters; no quotes, because drbd.conf quotes it.
+        # The others are used in URLs and in oslo.config's files, where `$`, `%` and `@` have a meaning.
         lambda: _word(32),
         re.compile(rb"[A-Za-z0-9_-]{16,64}"),
         "16 to 64 letters and digits",
@@ -155,17 +150,7 @@ class Secrets:
             Refused: another user owns the file, or can read or change it.
         """
         kind, path = _kind(name), self.folder / name
-        try:
-            # O_NONBLOCK: opening a pipe must not wait for a writer
-            descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
-        except FileNotFoundError:
-            raise InputError("this secret doesn't exist yet", where=str(path), todo=kind.todo) from None
-        except OSError as error:
-            raise InputError(f"can't read this secret: {error.strerror}", where=str(path)) from None
-        try:
-            status = os.fstat(descriptor)
-            if not stat.S_ISREG(status.st_mode):
-                raise InputError("this secret is not a regular file", where=str(path))
+        with opened(path, "secret", kind.todo) as (descriptor, status):
             if status.st_mode & 0o077:
                 raise Refused(
                     f"other users can read or change this secret (mode {stat.S_IMODE(status.st_mode):04o})",
@@ -181,8 +166,6 @@ class Secrets:
                     todo=f"If you trust its content: chown {os.geteuid()} {path}",
                 )
             content = os.read(descriptor, 8192)
-        finally:
-            os.close(descriptor)
         if kind.is_text:
             content = content.rstrip(b"\r\n")
         if not kind.fits.fullmatch(content):
@@ -234,6 +217,25 @@ class Secrets:
             what = "this secret is missing, and Quorate can't create it"
             raise InputError(what, where=str(self.path(missing[0])), todo=_kind(missing[0]).todo)
         return made
+
+
+@contextlib.contextmanager
+def opened(path: Path, noun: str, todo: str) -> Iterator[tuple[int, os.stat_result]]:
+    """A regular file's descriptor and status. Raises InputError, with `todo` if the file is missing."""
+    try:
+        # O_NONBLOCK: opening a pipe must not wait for a writer
+        descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
+    except FileNotFoundError:
+        raise InputError(f"this {noun} doesn't exist yet", where=str(path), todo=todo) from None
+    except OSError as error:
+        raise InputError(f"can't read this {noun}: {error.strerror}", where=str(path)) from None
+    try:
+        status = os.fstat(descriptor)
+        if not stat.S_ISREG(status.st_mode):
+            raise InputError(f"this {noun} is not a regular file", where=str(path))
+        yield descriptor, status
+    finally:
+        os.close(descriptor)
 
 
 def _synchronise(folder: Path) -> None:

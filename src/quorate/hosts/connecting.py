@@ -42,9 +42,8 @@ async def connect(
     # In two steps: the name selects the sections of an ssh_config(5), but the address comes from the cluster file,
     # unless the section has a HostName.
     try:
-        options = await asyncssh.SSHClientConnectionOptions.construct(
-            host=endpoint.name, config=_config_files(ssh_config)
-        )
+        files = [str(ssh_config)] if ssh_config and ssh_config.exists() else ()  # (): the user's own ~/.ssh/config
+        options = await asyncssh.SSHClientConnectionOptions.construct(host=endpoint.name, config=files)
     except (asyncssh.ConfigParseError, asyncssh.KeyImportError, OSError, ValueError) as error:
         # A ValueError means that a key file and its .pub file don't match.
         raise Unreachable(f"the SSH settings can't be used: {error}", where=endpoint.name) from None
@@ -89,17 +88,14 @@ async def connect(
         raise _unreachable(where, os.strerror(error.errno).lower() if error.errno else str(error)) from None
 
 
-def _config_files(ssh_config: Path | None) -> list[str] | tuple[()]:
-    """The files for asyncssh; `()` means the user's own ~/.ssh/config."""
-    return [str(ssh_config)] if ssh_config and ssh_config.exists() else ()
-
-
 class _KnownHosts:
     """The accepted host keys. Files that don't exist contain none."""
 
     def __init__(self, where: str, user_files: object) -> None:
         own = [str(name) for name in user_files] if isinstance(user_files, list) else []
         self.files = [Path(name).expanduser() for name in (*own, SYSTEM_KNOWN_HOSTS)]
+        self.file = self.files[0]
+        """The file for newly accepted keys."""
         self.entries = asyncssh.import_known_hosts("")
         for path in self.files:
             try:
@@ -110,11 +106,6 @@ class _KnownHosts:
                     where=where,
                     todo=f"Correct or delete the invalid line in {path}.",
                 ) from None
-
-    @property
-    def file(self) -> Path:
-        """The file for newly accepted keys."""
-        return self.files[0]
 
 
 class _HostKeyRecorder(asyncssh.SSHClient):

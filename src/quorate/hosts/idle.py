@@ -40,7 +40,7 @@ async def wait_until_idle(host: Host, limit: float) -> None:
             return
         if done.status != TIMEOUT_OCCURRED:
             raise CommandFailed(host.name, argv, done.status, done.stdout, done.stderr)
-        pending = pending_actions(done.stdout + done.stderr)
+        pending = ACTION.findall(done.stdout + done.stderr)
         if pending and all(map(RECURRING_MONITOR.fullmatch, pending)):
             monitor = await host.run("crm_mon", "--one-shot", "--inactive", "--output-as=xml")
             if not (pending := actions_in_progress(monitor.stdout)):
@@ -51,8 +51,3 @@ async def wait_until_idle(host: Host, limit: float) -> None:
                 where=host.name,
                 todo="`journalctl -u pacemaker` on the nodes shows the reason. Then run the same command again.",
             )
-
-
-def pending_actions(output: str) -> list[str]:
-    """The actions that `crm_resource --wait` has listed."""
-    return ACTION.findall(output)

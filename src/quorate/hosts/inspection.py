@@ -36,6 +36,12 @@ from quorate.hosts.facts import (
 from quorate.hosts.ssh import Host, Hosts
 
 PROGRAM = node.program("inspection/host")
+ALWAYS = ("hostname", "free", "boot", "packages", "addresses", "modules")
+"""The fields of `HostState` that each answer has in their final form. An answer may lack those of `OPTIONAL`."""
+OPTIONAL = (
+    *("interfaces", "listeners", "unreachable", "corosync_nodes", "routed_to", "time"),
+    *("mounted", "folders", "texts", "reports", "reserves", "galera_aside"),
+)
 
 
 def states_of(answers: Mapping[str, HostState | HostError]) -> dict[str, HostState]:
@@ -92,17 +98,11 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
     """Converts a node's answer."""
     return HostState(
         host,
-        hostname=answer["hostname"],
+        **{name: answer[name] for name in ALWAYS},
+        **{name: answer[name] for name in OPTIONAL if name in answer},
         release=Release(**answer["release"]),
-        free=answer["free"],
-        boot=answer["boot"],
-        packages=answer["packages"],
         files={path: FileState(**found) if found else None for path, found in answer["files"].items()},
         units={name: UnitState(**found) for name, found in answer["units"].items()},
-        addresses=answer["addresses"],
-        interfaces=answer.get("interfaces", {}),
-        listeners=answer.get("listeners", {}),
-        modules=answer["modules"],
         devices={path: _device(found) if found else None for path, found in answer["devices"].items()},
         lvm=_lvm(answer["lvm"]) if answer["lvm"] is not None else None,
         drbd_version=answer["drbd"]["version"],
@@ -110,7 +110,6 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         drbd_hosts={name: frozenset(hosts) for name, hosts in answer.get("drbd_hosts", {}).items()},
         pending=frozenset(answer["pending"]),
         outputs={word: CommandOutput(**found) for word, found in answer["said"].items()},
-        corosync_nodes=answer.get("corosync_nodes", {}),
         corosync_addresses={name: tuple(each) for name, each in answer.get("corosync_addresses", {}).items()},
         sql=_sql(answer["sql"]) if answer.get("sql") is not None else None,
         revisions={
@@ -118,20 +117,11 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
             for folder, found in answer.get("revisions", {}).items()
         },
         keys={path: _keys(found) if found else None for path, found in answer.get("keys", {}).items()},
-        mounted=answer.get("mounted", {}),
-        time=answer.get("time", 0.0),
         clock=Clock(**answer["clock"]) if answer.get("clock") else None,
-        unreachable=answer.get("unreachable", {}),
-        folders=answer.get("folders", {}),
-        texts=answer.get("texts", {}),
-        reports=answer.get("reports", {}),
-        reserves=answer.get("reserves", {}),
         lines=frozenset((path, pattern) for path, pattern in answer.get("lines", ())),
         members=tuple(sorted(answer.get("members", ()))),
         streams=tuple(answer.get("streams", ())),
         galera=_galera(answer["galera"]) if answer.get("galera") else None,
-        galera_aside=answer.get("galera_aside", {}),
-        routed_to=answer.get("routed_to", ""),
         numbers=SystemIds(**answer.get("numbers", {})),
         own={
             path: OwnFile(_names(each["sql"]), _names(each["identity"]), _names(each["domains"]))
