@@ -42,8 +42,9 @@ async def connect(
     # In two steps: the name selects the sections of an ssh_config(5), but the address comes from the cluster file,
     # unless the section has a HostName.
     try:
-        files = [str(ssh_config)] if ssh_config and ssh_config.exists() else ()  # (): the user's own ~/.ssh/config
-        options = await asyncssh.SSHClientConnectionOptions.construct(host=endpoint.name, config=files)
+        options = await asyncssh.SSHClientConnectionOptions.construct(
+            host=endpoint.name, config=_config_files(ssh_config)
+        )
     except (asyncssh.ConfigParseError, asyncssh.KeyImportError, OSError, ValueError) as error:
         # A ValueError means that a key file and its .pub file don't match.
         raise Unreachable(f"the SSH settings can't be used: {error}", where=endpoint.name) from None
@@ -86,6 +87,11 @@ async def connect(
         raise _unreachable(where, f"the SSH connection failed: {error.reason or type(error).__name__}") from None
     except OSError as error:
         raise _unreachable(where, os.strerror(error.errno).lower() if error.errno else str(error)) from None
+
+
+def _config_files(ssh_config: Path | None) -> list[str] | tuple[()]:
+    """The files for asyncssh; `()` means the user's own ~/.ssh/config."""
+    return [str(ssh_config)] if ssh_config and ssh_config.exists() else ()
 
 
 class _KnownHosts:

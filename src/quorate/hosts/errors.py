@@ -40,7 +40,6 @@ class ConnectionLost(HostError):
     """The connection ended while a command ran. The command may have been completed, partly or not at all."""
 
     def __init__(self, host: str, argv: tuple[str, ...], reason: str) -> None:
-        self.host, self.argv = host, argv
         super().__init__(
             f"the connection was lost while `{command_line(argv)}` ran" + (f" ({reason})" if reason else ""),
             where=host,
@@ -57,7 +56,6 @@ class CommandTimedOut(HostError):
     """A command took too long and was stopped."""
 
     def __init__(self, host: str, argv: tuple[str, ...], seconds: float) -> None:
-        self.host, self.argv = host, argv
         super().__init__(
             f"`{command_line(argv)}` didn't end within {seconds:g} s",
             where=host,
@@ -70,7 +68,6 @@ class AnswerTooLong(HostError):
     """A command wrote more than any command of a healthy host does. Its output was discarded."""
 
     def __init__(self, host: str, argv: tuple[str, ...], most: int) -> None:
-        self.host, self.argv = host, argv
         super().__init__(
             f"`{command_line(argv)}` wrote more than {most // 1024**2} MiB",
             where=host,
@@ -83,7 +80,7 @@ class CommandFailed(HostError):
     """A command ended with an exit status other than 0."""
 
     def __init__(self, host: str, argv: tuple[str, ...], status: int, stdout: str, stderr: str) -> None:
-        self.host, self.argv, self.status, self.stdout, self.stderr = host, argv, status, stdout, stderr
+        self.status, self.stdout, self.stderr = status, stdout, stderr
         output = last_lines(stderr.strip() or stdout.strip())
         shown = "\n" + textwrap.indent(output, "    ") if output else " and no output"
         super().__init__(f"`{command_line(argv)}` ended with status {status}{shown}", where=host)

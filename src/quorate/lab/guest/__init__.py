@@ -23,7 +23,7 @@ from importlib import resources
 from pathlib import Path
 
 from quorate.lab.cache import cached
-from quorate.lab.command import extract, run, run_long
+from quorate.lab.command import extract, run
 from quorate.lab.image import SUITE
 
 PACKAGES = ("busybox-static", "linux-image-cloud-amd64")

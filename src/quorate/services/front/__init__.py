@@ -52,7 +52,6 @@ from quorate.services.parts import (
     Constraint,
     File,
     Listener,
-    Operation,
     Order,
     Part,
     Primitive,

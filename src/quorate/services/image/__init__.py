@@ -35,7 +35,7 @@ from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.openstack.oslo import Own
 from quorate.services.openstack.volume_placement import placement
-from quorate.services.parts import Clone, File, Operation, Part, Primitive, Volume, join, operations
+from quorate.services.parts import Clone, File, Part, Primitive, Volume, join, operations
 
 NAME = "image"
 PORT = 9292

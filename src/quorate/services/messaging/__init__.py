@@ -35,27 +35,15 @@ from ipaddress import IPv4Address
 
 from quorate.cluster.model import Cluster, Messaging
 from quorate.services.blocks import node_programs
-from quorate.services.blocks.floating_address import floating_address
-from quorate.services.blocks.links import avoid_dead_link, network_of
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.blocks.only_on import one_on_each, only_on
-from quorate.services.blocks.replicated_filesystem import (
-    PROMOTED,
-    clone_id,
-    filesystem_id,
-    numbered,
-    replicated_filesystem,
-    single_server,
-    with_primary,
-)
+from quorate.services.blocks.only_on import one_on_each
+from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_id, numbered, single_server
 from quorate.services.blocks.slow_nodes import interval, timeout
 from quorate.services.database import mariadb
 from quorate.services.declaration import Declaration
 from quorate.services.messaging import rabbitmq, rabbitmq_settings
 from quorate.services.parts import (
-    Clone,
     Listener,
-    Operation,
     Order,
     Part,
     Primitive,
@@ -63,7 +51,6 @@ from quorate.services.parts import (
     Secret,
     ServiceDesign,
     Unit,
-    Volume,
     advisory,
     join,
     operations,

@@ -67,7 +67,6 @@ from quorate.services.parts import (
     Endpoint,
     File,
     Listener,
-    Operation,
     Part,
     Primitive,
     Reach,
