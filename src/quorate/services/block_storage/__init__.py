@@ -142,9 +142,7 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
         "nova": openstack.service_user(NAME, "cinder", cluster)
         | openstack.with_public_endpoints(cluster, interface="internal"),
         **key_manager.client(cluster),
-        "oslo_middleware": openstack.BEHIND_FRONT,
-        "oslo_concurrency": {"lock_path": "/run/cinder"},
-        "oslo_messaging_notifications": {"driver": "noop"},
+        **openstack.usual_sections("cinder"),
     }
 
 

@@ -143,9 +143,7 @@ def settings(cluster: Cluster) -> Settings:
         "conductor": {"workers": Default("2")},
         "scheduler": {"workers": Default("2")},
         **key_manager.client(cluster),
-        "oslo_middleware": openstack.BEHIND_FRONT,
-        "oslo_concurrency": {"lock_path": "/run/nova"},
-        "oslo_messaging_notifications": {"driver": "noop"},
+        **openstack.usual_sections("nova"),
     }
 
 

@@ -239,10 +239,7 @@ def settings(image: Image, cluster: Cluster) -> Settings:
         "keystone_authtoken": openstack.authtoken(NAME, "glance", cluster),
         "paste_deploy": {"flavor": "keystone", "config_file": PASTE},
         **key_manager.client(cluster),
-        "oslo_middleware": openstack.BEHIND_FRONT,
-        "oslo_concurrency": {"lock_path": "/run/glance"},
-        # No program reads notifications, and they would fill a quorum queue.
-        "oslo_messaging_notifications": {"driver": "noop"},
+        **openstack.usual_sections("glance"),
     }
 
 

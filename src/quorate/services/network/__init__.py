@@ -119,9 +119,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
         "keystone_authtoken": openstack.authtoken(NAME, "neutron", cluster),
         "nova": user,
         "placement": user,
-        "oslo_middleware": openstack.BEHIND_FRONT,
-        "oslo_concurrency": {"lock_path": "/run/neutron"},
-        "oslo_messaging_notifications": {"driver": "noop"},
+        **openstack.usual_sections("neutron"),
     }
 
 

@@ -314,6 +314,15 @@ BEHIND_FRONT = {"enable_proxy_headers_parsing": "true"}
 """For `[oslo_middleware]`: links in answers use the address and TLS of the client's request."""
 
 
+def usual_sections(project: str) -> Settings:
+    """The last sections of most services. No program reads notifications, and they would fill a quorum queue."""
+    return {
+        "oslo_middleware": BEHIND_FRONT,
+        "oslo_concurrency": {"lock_path": f"/run/{project}"},
+        "oslo_messaging_notifications": {"driver": "noop"},
+    }
+
+
 def sql(service: str, name: str, cluster: Cluster) -> dict[str, str | Text]:
     """For `[database]`: settings for a database that moves between nodes.
 

@@ -80,9 +80,7 @@ def settings(cluster: Cluster) -> Settings:
         "clients": {"ca_file": openstack.CA, **openstack.with_public_endpoints(cluster, endpoint_type="internalURL")},
         **({"clients_heat": {"endpoint_type": "publicURL"}} if cluster.has_public_endpoints else {}),  # for servers
         "clients_keystone": {"auth_uri": openstack.internal_url(5000, cluster)},
-        "oslo_middleware": openstack.BEHIND_FRONT,
-        "oslo_concurrency": {"lock_path": "/run/heat"},
-        "oslo_messaging_notifications": {"driver": "noop"},
+        **openstack.usual_sections("heat"),
     }
 
 
