@@ -247,24 +247,14 @@ class VolumeGroup:
     """An LVM volume group. Sizes are in bytes."""
 
     tags: frozenset[str]
-    extent: int
     free: int
     volumes: Mapping[str, LogicalVolume]
-
-
-@dataclass(frozen=True)
-class PhysicalVolume:
-    """An LVM physical volume. `group` is empty without a volume group."""
-
-    uuid: str
-    group: str
 
 
 @dataclass(frozen=True)
 class Lvm:
     """The LVM objects of a host, or the error that LVM returned."""
 
-    physical: Mapping[str, PhysicalVolume] = field(default_factory=dict)
     groups: Mapping[str, VolumeGroup] = field(default_factory=dict)
     error: str = ""
 

@@ -24,7 +24,6 @@ from quorate.hosts.facts import (
     Login,
     Lvm,
     OwnFile,
-    PhysicalVolume,
     Release,
     Request,
     Revisions,
@@ -198,11 +197,9 @@ def _lvm(found: Mapping[str, Any]) -> Lvm:
     if "error" in found:
         return Lvm(error=found["error"])
     return Lvm(
-        physical={path: PhysicalVolume(**volume) for path, volume in found["physical"].items()},
         groups={
             name: VolumeGroup(
                 tags=frozenset(group["tags"]),
-                extent=group["extent"],
                 free=group["free"],
                 volumes={
                     volume: LogicalVolume(each["bytes"], frozenset(each["tags"]), each["active"])

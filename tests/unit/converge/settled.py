@@ -19,7 +19,6 @@ from quorate.hosts.facts import (
     HostState,
     LogicalVolume,
     Lvm,
-    PhysicalVolume,
     Release,
     SystemIds,
     UnitState,
@@ -114,8 +113,8 @@ def lvm(host: str, tags: frozenset[str] | None, size: int = 2 * GIB, group_tags:
     """The host's LVM. `tags` are those of the database's logical volume; None: it doesn't exist."""
     found = {} if tags is None else {"database": LogicalVolume(size, tags, True)}
     ours = frozenset({devices.group_tag("lab")})
-    group = VolumeGroup(ours if group_tags is None else group_tags, devices.EXTENT, 6 * GIB, found)
-    return Lvm({"/dev/sda4": PhysicalVolume(devices.physical_uuid("lab", host), "quorate")}, {"quorate": group})
+    group = VolumeGroup(ours if group_tags is None else group_tags, 6 * GIB, found)
+    return Lvm({"quorate": group})
 
 
 def spoilt(host: str, **changes: Any) -> dict[str, HostState]:
