@@ -27,7 +27,7 @@ process             a process that outlives the command that started it
 command             runs a program of this machine; a failure becomes a `LabError`
 """
 
-from quorate.lab.lab import Lab
+from quorate.lab.lab import Lab, MachineStatus
 from quorate.lab.spec import (
     BmcSpec,
     CephSpec,
@@ -53,6 +53,7 @@ __all__ = [
     "LabSpec",
     "LinkSpec",
     "MachineSpec",
+    "MachineStatus",
     "MonitorSpec",
     "NetworkSpec",
     "Nodes",
