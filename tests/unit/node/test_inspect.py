@@ -224,10 +224,7 @@ def test_the_hosts_of_a_drbd_resource(tmp_path: Path) -> None:
 def test_the_report_of_lvm() -> None:
     found = inspect_disks.lvm({"status": 0, "stdout": json.dumps(PVS), "stderr": ""})
     assert found is not None
-    assert found["physical"] == {
-        "/dev/sdb": {"uuid": "aa", "group": ""},
-        "/dev/sda1": {"uuid": "bb", "group": "quorate"},
-    }
+    assert found["groups"].keys() == {"quorate"}
     assert found["groups"]["quorate"]["tags"] == ["quorate.cluster=lab"]
     assert found["groups"]["quorate"]["volumes"] == {
         "database": {"bytes": 1077936128, "tags": ["quorate.volume", "quorate.zeroed"], "active": True}

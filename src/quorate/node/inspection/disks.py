@@ -20,7 +20,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
 EDGE = 1024 * 1024  # bytes at each end of a device that must be zero for a blank device
 NOT_CONNECTED = ("StandAlone", "WFConnection")
 """States of DRBD in which the copies may differ. Their generation identifiers show which one is newer."""
-LVM_FIELDS = "pv_name,pv_uuid,vg_name,vg_tags,vg_extent_size,vg_free,lv_name,lv_size,lv_tags,lv_active"
+LVM_FIELDS = "pv_name,vg_name,vg_tags,vg_free,lv_name,lv_size,lv_tags,lv_active"
 
 
 def free(*paths: str) -> dict[str, int]:
@@ -99,33 +99,24 @@ def blank(path: str) -> bool:
 
 
 def lvm(result: dict[str, Any]) -> dict[str, Any] | None:
-    """All physical volumes, and the volume groups with tags and logical volumes; None if LVM isn't installed."""
+    """The volume groups, with tags and logical volumes; None if LVM isn't installed."""
     if result["status"] == 127:
         return None
     if result["status"] != 0:
         return {"error": result["stderr"].strip() or f"pvs ended with status {result['status']}"}
-    physical: dict[str, Any] = {}
     groups: dict[str, Any] = {}
     for row in json.loads(result["stdout"])["report"][0]["pvseg" if '"pvseg"' in result["stdout"] else "pv"]:
-        physical[row["pv_name"]] = {"uuid": row["pv_uuid"], "group": row["vg_name"]}
         if not row["vg_name"]:
             continue
-        group = groups.setdefault(
-            row["vg_name"],
-            {
-                "tags": words(row["vg_tags"]),
-                "extent": int(row["vg_extent_size"]),
-                "free": int(row["vg_free"]),
-                "volumes": {},
-            },
-        )
+        empty = {"tags": words(row["vg_tags"]), "free": int(row["vg_free"]), "volumes": {}}
+        group = groups.setdefault(row["vg_name"], empty)
         if row["lv_name"]:
             group["volumes"][row["lv_name"]] = {
                 "bytes": int(row["lv_size"]),
                 "tags": words(row["lv_tags"]),
                 "active": row["lv_active"] == "active",
             }
-    return {"physical": physical, "groups": groups}
+    return {"groups": groups}
 
 
 def words(text: str) -> list[str]:
