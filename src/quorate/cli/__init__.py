@@ -13,6 +13,7 @@ main       entry point; turns errors into messages and exit statuses
 outline    the commands with their summaries, for `--help` and completion
 reference  docs/commands.md, from the help of all commands
 site       the options `--file`, `--output` and `--yes`
+passing    options that belong to another program
 moment     moments and durations, as people write them
 progress   progress on a terminal, or as plain lines
 signals    clean shutdown at SIGTERM and SIGHUP

@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
+from typer.main import get_command
 
-from quorate.cli.testing.lab import spec_of
+from quorate.cli.testing.lab import app, spec_of
 from quorate.lab.lab import _fixed
 from quorate.lab.network import bridges
-from quorate.site import Site
+from quorate.site import DEFAULT_FILE, Site
 
 SERVICES = "{database: , messaging: , identity: , image: , placement: , compute: , network: }"
 
@@ -53,3 +54,23 @@ def test_a_bare_lab_has_the_same_packages_as_files(site: Site) -> None:
         assert bare.software(name).packages == ()
         assert bare.software(name).offline == complete.software(name).packages != ()
     assert _fixed(bare) == _fixed(complete), "an existing lab can change between the two"
+
+
+@pytest.mark.parametrize(
+    ("typed", "file", "command"),
+    [
+        ("run openstack server list -f value --help", "", "openstack server list -f value --help"),
+        ("run -f site openstack image create --file disk.raw", "site", "openstack image create --file disk.raw"),
+        ("run curl -f http://host --file a.yaml", "a.yaml", "curl -f http://host"),
+        ("run curl --file=a.yml -v", "a.yml", "curl -v"),
+        ("run --file a.yaml -- cat -f b.yaml -- c", "a.yaml", "cat -f b.yaml -- c"),
+        ("ssh ctl1 --file site tail -f log", "site", "tail -f log"),
+        ("ssh -f site ctl1 -- ls -l", "site", "ls -l"),
+        ("ssh ctl1", "", ""),
+    ],
+)
+def test_options_after_a_program_belong_to_it(typed: str, file: str, command: str, monkeypatch) -> None:
+    monkeypatch.delenv("QUORATE_FILE", raising=False)
+    name, *words = typed.split()
+    found = get_command(app).commands[name].make_context(name, words).params
+    assert (Path(found["file"]), " ".join(found["command"] or ())) == (Path(file or DEFAULT_FILE), command)

@@ -11,6 +11,7 @@ import typer
 from rich.table import Table
 
 from quorate import terminal
+from quorate.cli.passing import Passing
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cluster.twins.twin import twin
@@ -174,7 +175,7 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
     raise typer.Exit(0 if all(machine.condition is Condition.RUNNING for machine in machines) else 1)
 
 
-@app.command(context_settings={"ignore_unknown_options": True})
+@app.command(cls=Passing)
 def ssh(
     node: NodeArgument,
     command: Annotated[list[str] | None, typer.Argument(help="The command. Without one, a shell is opened.")] = None,
@@ -185,7 +186,7 @@ def ssh(
     os.execvp("ssh", site.lab.ssh_argv(node, tuple(command or ())))
 
 
-@app.command(context_settings={"ignore_unknown_options": True})
+@app.command(cls=Passing)
 def run(
     command: Annotated[list[str], typer.Argument(help="A command on this machine, with its arguments.")],
     file: ClusterFile = DEFAULT_FILE,
