@@ -126,7 +126,7 @@ def test_a_backup_is_made_when_it_is_due(tmp_path: Path, site: Site, server: Ser
 def aged(site: Site, folder: Path, name: str, **changes: object) -> None:
     """Moves a backup into the past."""
     folder = folder.rename(folder.with_name(name))
-    for file, key in (("backup.json", "name"), ("verified.json", "verified")):
+    for file, key in (("backup.json", "name"), ("logs.json", "backup"), ("verified.json", "verified")):
         if (folder / file).exists():
             resign(site, folder / file, json.loads((folder / file).read_text()) | {key: name} | changes)
 
