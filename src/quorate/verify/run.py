@@ -1,7 +1,10 @@
 """One run of Tempest: the preparation of the cloud, the tests, and the cleanup."""
 
+import asyncio
+import contextlib
+import re
 import shutil
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -13,9 +16,12 @@ from quorate.openstack_api.objects import System, outside
 from quorate.progress import Progress
 from quorate.services.identity import ADMIN_SECRET
 from quorate.site import Site
-from quorate.verify import configuration, leftovers, preparation
+from quorate.site.locks import locked
+from quorate.verify import configuration, leftovers, preparation, selection, tempest
 from quorate.verify.results import Outcome, Result
 from quorate.verify.running import CONFIGURATION, Workers
+
+WITHOUT_SERVERS = re.compile(r"tempest\.api\.(identity|image|network|object_storage)\.(?!v2\.test_images_dependency)")
 
 
 @dataclass
@@ -25,13 +31,21 @@ class Run:
     site: Site
     workers: Workers
     shown: Progress
-    results: list[Result] = field(default_factory=list)
+    tests: Sequence[str]
+    results: list[Result]
     remaining: list[str] = field(default_factory=list)
     """What couldn't be deleted, each a sentence."""
     has_begun: bool = False
 
-    async def test(self, tests: Sequence[str], image: System | str | None, workers: int) -> None:
+    def carry_out(self, image: str | None, workers: int) -> None:
         """Prepares the cloud, runs the tests, and cleans up, also after an interruption. Raises QuorateError."""
+        self.site.require_bmcs()
+        needs_servers = self.site.cluster.compute_nodes and not all(map(WITHOUT_SERVERS.match, self.tests))
+        system = (image or _small_guest(self.shown)) if needs_servers else None
+        self.site.enter().lab.resolve_names()
+        asyncio.run(self._test(system, workers))
+
+    async def _test(self, image: System | str | None, workers: int) -> None:
         site = self.site
         await _require_ready(site)
         password = site.secrets.read(ADMIN_SECRET).decode()
@@ -42,7 +56,7 @@ class Run:
                     facts = await preparation.prepare(cloud, image, outside(site))
                 folder, public_ca = self.workers.folder, self.workers.authority
                 settings.write_text(configuration.text(site.cluster, facts, password, public_ca, folder))
-                await self._run(tests, workers)
+                await self._run(self.tests, workers)
             finally:
                 settings.unlink()
                 with cloud.phase("Clean up"):
@@ -62,6 +76,16 @@ class Run:
             await self.workers.run(tests, workers, report)
 
 
+@contextlib.contextmanager
+def selected(site: Site, patterns: Sequence[re.Pattern[str]], shown: Progress, *, full: bool) -> Iterator[Run]:
+    """A run with its tests chosen. No other one can begin during the block."""
+    with locked(site, "verify.lock", "`quorate verify`"):
+        with shown.phase("Select Tempest's tests"):
+            workers = Workers(tempest.python(), _empty_folder(site), site.authority.public_ca)
+            tests, excluded = selection.select(workers.tests(), patterns, full=full)
+        yield Run(site, workers, shown, tests, excluded)
+
+
 async def _require_ready(site: Site) -> None:
     async with site.hosts() as hosts:
         missing = unmet(site.design, await read(hosts, site.design))
@@ -74,7 +98,7 @@ async def _require_ready(site: Site) -> None:
         )
 
 
-def empty_folder(site: Site) -> Path:
+def _empty_folder(site: Site) -> Path:
     """The folder for Tempest's configuration and logs. Listing the tests needs no setting."""
     folder = site.folder / "verify"
     shutil.rmtree(folder, ignore_errors=True)
@@ -83,7 +107,7 @@ def empty_folder(site: Site) -> Path:
     return folder
 
 
-def small_guest(shown: Progress) -> System:
+def _small_guest(shown: Progress) -> System:
     """The system of the lab's first server. Raises LabError."""
     try:
         with shown.phase("System for servers"):

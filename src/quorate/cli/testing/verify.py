@@ -1,8 +1,6 @@
 """`quorate verify`: run OpenStack's own tests, Tempest, against the cloud."""
 
-import asyncio
 import os
-import re
 from pathlib import Path
 from typing import Annotated
 
@@ -13,13 +11,9 @@ from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.errors import InputError
 from quorate.site import DEFAULT_FILE, Site
-from quorate.site.locks import locked
-from quorate.verify import results, selection, tempest
+from quorate.verify import results, selection
 from quorate.verify.results import Outcome
-from quorate.verify.run import Run, empty_folder, small_guest
-from quorate.verify.running import Workers
-
-WITHOUT_SERVERS = re.compile(r"tempest\.api\.(identity|image|network|object_storage)\.(?!v2\.test_images_dependency)")
+from quorate.verify.run import Run, selected
 
 
 def verify(
@@ -50,20 +44,12 @@ def verify(
         )
     if junit and (junit.is_dir() or not os.access(junit.parent, os.W_OK)):
         raise InputError(f"{junit} can't be written", where="--junit", todo="Name a file in an existing folder.")
-    shown = progress(quiet=output is Format.JSON)
-    with locked(site, "verify.lock", "`quorate verify`"):
-        with shown.phase("Select Tempest's tests"):
-            run = Run(site, Workers(tempest.python(), empty_folder(site), site.authority.public_ca), shown)
-            tests, run.results = selection.select(run.workers.tests(), patterns, full=full)
+    with selected(site, patterns, progress(quiet=output is Format.JSON), full=full) as run:
         if list_:
-            terminal.out(*(test.partition("[")[0] for test in tests), sep="\n")
+            terminal.out(*(test.partition("[")[0] for test in run.tests), sep="\n")
             return
-        site.require_bmcs()
-        needs_servers = site.cluster.compute_nodes and not all(map(WITHOUT_SERVERS.match, tests))
-        system = (image or small_guest(shown)) if needs_servers else None
-        site.enter().lab.resolve_names()
         try:
-            asyncio.run(run.test(tests, system, workers))
+            run.carry_out(image, workers)
         finally:
             if junit and run.has_begun:
                 junit.write_bytes(results.junit(run.results))
