@@ -1,4 +1,4 @@
-.PHONY: cloud demo test test-lab test-long check images manual nova pure impure unit setup down
+.PHONY: cloud demo test test-lab heavy-labs light-labs test-long check images manual nova pure impure unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
@@ -15,10 +15,17 @@ demo:
 test:
 	@began=$$(date +%s); ./scripts/setup --dev && .venv/bin/python -m tests.run $$began
 
-test-lab: setup
-	.venv/bin/pytest -v tests/lab
+test-lab: heavy-labs light-labs
 
-# These tests mostly calculate, and tolerate a busy machine, so they run while the images are built.
+# These labs have only a database, or Identity too, in containers.
+LIGHT = $(patsubst %,tests/lab/test_%.py,day_two containers saved_lab small_site)
+light-labs: setup
+	.venv/bin/pytest -v $(LIGHT)
+
+heavy-labs: setup
+	.venv/bin/pytest -v tests/lab $(LIGHT:%=--ignore=%)
+
+# These tests mostly calculate, and tolerate a busy machine, so they run beside the light labs.
 PURE = $(addprefix tests/unit/,cluster proof reconcile)
 pure: setup
 	.venv/bin/pytest -n 2 $(PURE)
