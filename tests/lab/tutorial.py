@@ -21,6 +21,8 @@ FILE = "examples/cloud-ceph.yaml"
 FAILS, REPEAT = "# exit status 1", "# repeat"
 """The comments on the page that say what to expect. All other commands must succeed at once."""
 REPEAT_FOR = 600
+FAILED_ACTION = re.compile(r'reports "(A failed action)".*run `(.*)`')
+"""The page's advice for a slow machine."""
 BEFORE_EXPORT = ("Build it", "Look at it")
 """The first command of the last one sets variables for the other sections, which tests follow in any order."""
 
@@ -80,6 +82,9 @@ class Tutorial:
         while (done := self._run(line)).returncode != expected:
             assert REPEAT in line, f"`{line}` has the exit status {done.returncode}"
             assert time.monotonic() < deadline, f"`{line}` still fails after {REPEAT_FOR} s"
+            message, advice = FAILED_ACTION.search(PAGE.read_text()).groups()
+            if message in done.stdout:
+                self._run(advice)
             time.sleep(5)  # the lab needs the processors
         return done.stdout
 
