@@ -35,8 +35,8 @@ CLIENTS = ("database=sql:10.20.0.20:3306", "identity=https:10.20.0.21:5000", "im
 
 
 def release(commit: str, folder: Path) -> dict[str, str]:
-    """The environment in which `quorate` is that of an earlier commit."""
-    archive = subprocess.run(["git", "archive", commit, "src"], cwd=REPOSITORY, capture_output=True, check=False)
+    """Unpacks an earlier commit into the folder. Returns the environment in which `quorate` runs its code."""
+    archive = subprocess.run(["git", "archive", commit], cwd=REPOSITORY, capture_output=True, check=False)
     if archive.returncode:
         pytest.skip(f"commit {commit} isn't in this clone")
     subprocess.run(["tar", "--extract", f"--directory={folder}"], input=archive.stdout, check=True)
@@ -104,8 +104,7 @@ def test_a_galera_cluster_and_its_backups_are_taken_over(tmp_path: Path) -> None
 def released_cloud(shared, tmp_path: Path) -> Site:
     """The reference cloud after `quorate demo` of its release, with Barbican; or $QUORATE_TEST_RELEASED."""
     old = release(WITH_CEPH, tmp_path)
-    example = ["git", "show", f"{WITH_CEPH}:examples/cloud-ceph.yaml"]
-    text = subprocess.check_output(example, cwd=REPOSITORY, text=True)
+    text = (tmp_path / "examples/cloud-ceph.yaml").read_text()
 
     def demo(site: Site) -> None:
         subprocess.run([QUORATE, "demo", "--file", site.file], env=old, check=True)

@@ -13,7 +13,7 @@ class Passing(TyperCommand):
 
     def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
         """Inserts the `--` that users would otherwise have to type."""
-        before = sum(each.param_type_name == "argument" for each in self.params) - 1
+        own_arguments = sum(each.param_type_name == "argument" for each in self.params) - 1
         own: list[str] = []
         passed: list[str] = []
         while args and args[0] != "--":
@@ -21,9 +21,9 @@ class Passing(TyperCommand):
             option, has_value, value = word.partition("=")
             if option in FILE and (not passed or _is_cluster_file(value or "".join(args[:1]))):
                 own, args = ([*own, word], args) if has_value else ([*own, word, *args[:1]], args[1:])
-            elif not passed and (word.startswith("-") or before):
+            elif not passed and (word.startswith("-") or own_arguments):
                 own.append(word)
-                before -= not word.startswith("-")
+                own_arguments -= not word.startswith("-")
             else:
                 passed.append(word)
         rest = [*passed, *args[1:]]
