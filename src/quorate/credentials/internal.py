@@ -7,11 +7,16 @@ In `FILE.quorate/tls-internal/`, and on the hosts under /etc/quorate/tls:
 
     ca.pem, ca.key  the CA, and its key, which is only on this machine
     SERVICE.pem     the certificate and key of a service, the same on all its hosts
-    console.pem     those of the servers' consoles, on compute nodes (`quorate.services.compute.console`)
-    hypervisor-NODE.pem
-                    those of a compute node, for live migrations (`quorate.services.compute.migration`)
     ssh-host, ssh-client
                     the keys of Nova's SSH server and client, the same on all compute nodes
+
+Galera, OVN and QEMU accept every certificate of a CA that they trust. So a compute node has none of that CA. Each of
+its purposes has a CA in a subfolder, which can be replaced without a restart of any API:
+
+    chassis/ID.pem                  for OVN's southbound database (`quorate.services.network.relay`)
+    libvirt/hypervisor-NODE.pem     for live migrations, between libvirts (`quorate.services.compute.migration`)
+    qemu/hypervisor-NODE.pem        the same between QEMUs
+    console/server.pem              for the consoles of servers (`quorate.services.compute.console`)
 """
 
 from datetime import datetime
@@ -19,6 +24,7 @@ from pathlib import Path
 
 from cryptography.hazmat.primitives import serialization
 
+from quorate.cluster.chassis import chassis_id
 from quorate.cluster.model import Api, Cluster, Use
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names, read
@@ -35,6 +41,24 @@ FOLDER = "tls-internal"
 def authority(state: Path, cluster: Cluster, now: datetime) -> Authority:
     """The certificates in a state folder. `now` needs a time zone."""
     return Authority(state / FOLDER, certificates_of(cluster), now, "internal CA")
+
+
+def authorities(state: Path, cluster: Cluster, now: datetime) -> dict[str, Authority]:
+    """All CAs that the cluster needs, by the prefix of their secrets. A secret belongs to the longest prefix."""
+    hypervisors = {
+        f"hypervisor-{name}": Names((cluster.address_for(Use.MIGRATION, name),)) for name in cluster.compute_nodes
+    }
+    purposes = {
+        "chassis": {chassis_id(name, cluster.name): Names((), (name.lower(),)) for name in cluster.dedicated_nodes},
+        "libvirt": hypervisors,
+        "qemu": hypervisors,
+        "console": {"server": Names((), ("console",), for_clients=False)} if hypervisors else {},
+    }
+    return {PREFIX: authority(state, cluster, now)} | {
+        f"{PREFIX}{purpose}-": Authority(state / FOLDER / purpose, wanted, now, f"{purpose} CA")
+        for purpose, wanted in purposes.items()
+        if wanted
+    }
 
 
 def ssh_key(authority: Authority, name: str) -> bytes:
