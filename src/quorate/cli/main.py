@@ -41,6 +41,7 @@ MODULES = {
     "demo": "testing.demo",
     "lab": "testing.lab",
     "keys": "changing.keys",
+    "rotate": "changing.rotate",
     "backup": "backups.backup",
     "restore": "backups.restore",
     "report": "testing.report",

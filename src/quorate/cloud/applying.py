@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from quorate.backup import site_settings
 from quorate.cloud import offerings
+from quorate.cloud.rotating import choice
 from quorate.converge import (
     ComputeNodes,
     Converging,
@@ -28,7 +29,7 @@ from quorate.live import State, faults, interpret, planned, requests, wait_until
 from quorate.live.effects import Effect, by_service
 from quorate.live.settling import settle
 from quorate.progress import Progress, Say
-from quorate.site import Site, clouds
+from quorate.site import Site, clouds, holders
 from quorate.site.locks import only_one
 from quorate.steps.host import clocks
 from quorate.steps.step import View
@@ -82,35 +83,41 @@ def apply(site: Site, shown: Progress, *, verbose: bool = False, max_outage: flo
     Raises QuorateError.
     """
     clouds.write(site)
-    all_steps = plan.whole(site.cluster, site.design, site.secret)  # refuses bad secrets before any connection
-
-    async def bring_about() -> Outcome:
-        async with site.hosts() as hosts:
-            if max_outage is not None:
-                await _refuse_outages(site, hosts, max_outage)
-            async with all_at_once(site.cluster, site.design, hosts):
-                converging, compute_nodes = await _converging(site, hosts, all_steps)
-                outcome = await converging.apply(shown, verbose=verbose)
-            state = interpret(outcome.view, site.design)
-            if outcome.done or faults(site.design, state):
-                with shown.phase("Wait until the cluster is ready") as say:
-                    state = await _until_ready(hosts, site, say, after_changes=bool(outcome.done))
-                if outcome.notices:  # Pacemaker may have restarted these services in the meantime
-                    outcome.notices = await converging.notices()
-            outcome.maintenance = tuple(planned(site.design, state))
-            of_compute_nodes = await compute_nodes.apply(shown, verbose=verbose)
-            outcome.done += of_compute_nodes.done
-            outcome.notices += of_compute_nodes.notices
-            if any(each.clock for each in outcome.view.values()):
-                outcome.notices += await _clocks(site, hosts, of_compute_nodes)
-            outcome.compute_failures = of_compute_nodes.failures
-            await offerings.apply(site, hosts, shown, outcome)
-            return outcome
-
+    plan.whole(site.cluster, site.design, site.secret)  # refuses bad secrets before any connection
     with only_one(site):
-        outcome = asyncio.run(bring_about())
+        outcome = asyncio.run(bring_about(site, shown, verbose=verbose, max_outage=max_outage))
+        outcome.notices += choice.offers(site)
         site_settings.save_if_outdated(site, shown)
     return outcome
+
+
+async def bring_about(
+    site: Site, shown: Progress, *, verbose: bool = False, max_outage: float | None = None
+) -> Outcome:
+    """The work of `apply`, for a caller that holds the lock. Raises QuorateError."""
+    all_steps = plan.whole(site.cluster, site.design, site.secret)
+    holders.note(site)
+    async with site.hosts() as hosts:
+        if max_outage is not None:
+            await _refuse_outages(site, hosts, max_outage)
+        async with all_at_once(site.cluster, site.design, hosts):
+            converging, compute_nodes = await _converging(site, hosts, all_steps)
+            outcome = await converging.apply(shown, verbose=verbose)
+        state = interpret(outcome.view, site.design)
+        if outcome.done or faults(site.design, state):
+            with shown.phase("Wait until the cluster is ready") as say:
+                state = await _until_ready(hosts, site, say, after_changes=bool(outcome.done))
+            if outcome.notices:  # Pacemaker may have restarted these services in the meantime
+                outcome.notices = await converging.notices()
+        outcome.maintenance = tuple(planned(site.design, state))
+        of_compute_nodes = await compute_nodes.apply(shown, verbose=verbose)
+        outcome.done += of_compute_nodes.done
+        outcome.notices += of_compute_nodes.notices
+        if any(each.clock for each in outcome.view.values()):
+            outcome.notices += await _clocks(site, hosts, of_compute_nodes)
+        outcome.compute_failures = of_compute_nodes.failures
+        await offerings.apply(site, hosts, shown, outcome)
+        return outcome
 
 
 async def verify_stores(site: Site, shown: Progress) -> list[str]:

@@ -7,6 +7,7 @@ from typing import Any
 
 from quorate.backup.site_settings import save_if_outdated
 from quorate.credentials.keyring import STAGED, KeyRing, fingerprint
+from quorate.credentials.rollover import OTHER
 from quorate.errors import InputError
 from quorate.hosts import Hosts
 from quorate.hosts.facts import KeysState
@@ -60,6 +61,17 @@ def revoke(site: Site, shown: Progress) -> dict[str, Any]:
         ring = site.run(replace)
         save_if_outdated(site, shown)
     return {"name": repository.name, "primary": ring.primary, "hosts": list(repository.hosts)}
+
+
+async def renew(site: Site, hosts: Hosts, secrets: Sequence[str], shown: Progress) -> None:
+    """For `quorate rotate`: rotates until the primary key is new. That takes two turns, as the staged key is old."""
+    for each in (each for each in site.design.keys if each.secret in secrets):
+        old = KeyRing.parse(site.secret(OTHER + each.secret)).keys.values()
+        while True:
+            ring, view = _ring(site, each), await rotation.inspect_repository(hosts, each)
+            if ring.keys[ring.primary] not in old and are_equal([_compared(each, ring, view)]):
+                break
+            await _rotated(site, hosts, each, shown)
 
 
 async def _rotated(site: Site, hosts: Hosts, repository: KeyRepository, shown: Progress) -> dict[str, Any]:

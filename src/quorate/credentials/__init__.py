@@ -1,6 +1,8 @@
 """Secrets, keys and certificates of a site, in a private folder beside its cluster file.
 
 secrets       one file for each secret, created once and read only where it is needed
+rollover      the stages in which `rotate` replaces a secret
+records       small files about secrets, without their values
 keyring       Fernet key repositories, and the two steps of their rotation
 age           keys that encrypt and sign backups
 handover      lets a node decrypt a single file of a backup

@@ -24,6 +24,7 @@ The CA certificate has no name constraints (RFC 5280, 4.2.1.10). Names and addre
 each change would need a new CA on all clients.
 """
 
+import secrets
 import shutil
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -36,6 +37,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from quorate.cluster.model import Cluster
+from quorate.credentials import rollover
 from quorate.credentials.certificates import (
     PEM_CONTENT,
     Names,
@@ -150,6 +152,41 @@ class Authority:
         """
         return self._issue(name, self._wanted[name], -timedelta(hours=1))
 
+    def is_own(self) -> bool:
+        """Whether Quorate has made the CA and its certificates, and so can replace them. Raises InputError, Refused."""
+        self._read_ca()
+        if not (self.folder / CA_KEY).exists():
+            return False
+        _, issuer = self._issuer("ca", Names(()))
+        pairs = (read_pair(self.folder / f"{name}.pem") for name in self._wanted)
+        issued = (each.certificate for each in pairs if each.leads_to([issuer], self._now))
+        return all(map(_is_issued_by_quorate, (issuer, *issued)))
+
+    def roll(self, stage: rollover.Stage) -> None:
+        """Takes the CA to a stage of its replacement. Other CAs in ca.pem stay. Raises InputError, Refused, OSError."""
+        path = self.folder / CA_KEY
+        coming, previous = rollover.beside(path)
+        if stage is rollover.Stage.REVOKE and previous.exists():
+            old = self._certificates_for(previous)
+            self._trust([each for each in self._trusted() if each not in old])
+        rollover.roll(path, stage, lambda: _pem(ec.generate_private_key(ec.SECP256R1())))
+        if coming.exists() and not self._certificates_for(coming):
+            private = key(coming, read(coming, private=True))
+            assert isinstance(private, ec.EllipticCurvePrivateKey)
+            # Some libraries find an issuer by its name alone.
+            self._trust([*self._trusted(), self._self_signed(private, f"{self._title} {secrets.token_hex(3)}")])
+        if stage is rollover.Stage.SWITCH:
+            self._settle()
+
+    def _certificates_for(self, path: Path) -> list[x509.Certificate]:
+        """The trusted certificates for the key in a file."""
+        wanted = public_key(key(path, read(path, private=True)))
+        return [each for each in self._trusted() if public_key(each) == wanted]
+
+    def _trust(self, trusted: list[x509.Certificate]) -> None:
+        replace_file(self.ca, b"".join(each.public_bytes(serialization.Encoding.PEM) for each in trusted))
+        self.ca.chmod(0o644)
+
     def _settle(self) -> Settled:
         for folder in (self.folder.parent, self.folder):
             folder.mkdir(mode=0o700, exist_ok=True)
@@ -199,22 +236,25 @@ class Authority:
             return f"it isn't valid for {missing}"
         if public_key(pair.key) != public_key(pair.certificate):
             return "its key doesn't match"
+        _, previous = rollover.beside(self.folder / CA_KEY)
+        if previous.exists() and pair.leads_to(self._certificates_for(previous), self._now):
+            return "its CA has been replaced"
         return None if pair.leads_to(self._trusted(), self._now) else "it was issued by another CA"
 
     def _make_ca(self) -> None:
         private = ec.generate_private_key(ec.SECP256R1())
-        name = _name(f"{self.folder.parent.stem[:40]} {self._title}")
-        certificate = (
+        # The key comes first: ca.pem without a key would look like the operator's own.
+        replace_file(self.folder / CA_KEY, _pem(private))
+        self._trust([self._self_signed(private, self._title)])
+
+    def _self_signed(self, private: ec.EllipticCurvePrivateKey, title: str) -> x509.Certificate:
+        name = _name(f"{self.folder.parent.stem[:40]} {title}")
+        return (
             self._begin(name, name, private, CA_LIFE)
             .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
             .add_extension(_usage(key_cert_sign=True, crl_sign=True), critical=True)
             .sign(private, hashes.SHA256())
         )
-        # The key comes first: ca.pem without a key would look like the operator's own.
-        (self.folder / CA_KEY).unlink(missing_ok=True)
-        write_new(self.folder / CA_KEY, _pem(private))
-        write_new(self.ca, certificate.public_bytes(serialization.Encoding.PEM))
-        self.ca.chmod(0o644)
 
     def _issue(self, name: str, names: Names, life: timedelta = LEAF_LIFE) -> bytes:
         """A new certificate with its key. Raises InputError if the CA's key is missing."""

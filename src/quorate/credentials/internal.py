@@ -19,6 +19,7 @@ its purposes has a CA in a subfolder, which can be replaced without a restart of
     console/server.pem              for the consoles of servers (`quorate.services.compute.console`)
 """
 
+from collections.abc import Callable
 from datetime import datetime
 from pathlib import Path
 
@@ -28,6 +29,7 @@ from quorate.cluster.chassis import chassis_id
 from quorate.cluster.model import Api, Cluster, Use
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names, read
+from quorate.credentials.consoles import SERVER, ConsoleAuthority
 from quorate.credentials.secrets import new_ssh_key, write_new
 
 PREFIX = "internal-"
@@ -48,25 +50,27 @@ def authorities(state: Path, cluster: Cluster, now: datetime) -> dict[str, Autho
     hypervisors = {
         f"hypervisor-{name}": Names((cluster.address_for(Use.MIGRATION, name),)) for name in cluster.compute_nodes
     }
-    purposes = {
-        "chassis": {chassis_id(name, cluster.name): Names((), (name.lower(),)) for name in cluster.dedicated_nodes},
-        "libvirt": hypervisors,
-        "qemu": hypervisors,
-        "console": {"server": Names((), ("console",), for_clients=False)} if hypervisors else {},
-    }
+    chassis = {chassis_id(name, cluster.name): Names((), ("chassis",)) for name in cluster.dedicated_nodes}
+    consoles = {SERVER: Names((), ("console",), for_clients=False)} if hypervisors else {}
+    purposes = (
+        ("chassis", Authority, chassis),
+        ("libvirt", Authority, hypervisors),
+        ("qemu", Authority, hypervisors),
+        ("console", ConsoleAuthority, consoles),
+    )
     return {PREFIX: authority(state, cluster, now)} | {
-        f"{PREFIX}{purpose}-": Authority(state / FOLDER / purpose, wanted, now, f"{purpose} CA")
-        for purpose, wanted in purposes.items()
+        f"{PREFIX}{purpose}-": kind(state / FOLDER / purpose, wanted, now, f"{purpose} CA")
+        for purpose, kind, wanted in purposes
         if wanted
     }
 
 
-def ssh_key(authority: Authority, name: str) -> bytes:
+def ssh_key(authority: Authority, name: str, version: Callable[[Path], Path] = Path) -> bytes:
     """A private key, or with `.pub` its public key. A missing one is created. Raises InputError, Refused."""
     path = authority.folder / name.removeprefix(PREFIX).removesuffix(".pub")
     if not path.exists():
         write_new(path, new_ssh_key())
-    private = read(path, private=True)
+    private = read(version(path), private=True)
     if not name.endswith(".pub"):
         return private
     public = serialization.load_ssh_private_key(private, None).public_key()
@@ -77,8 +81,4 @@ def certificates_of(cluster: Cluster) -> dict[str, Names]:
     """The certificate of each service: the database's is valid for its address, those of API servers for its name."""
     services = cluster.services
     wanted = {name: Names((), (name,)) for name, body in services.declared().items() if isinstance(body, Api)}
-    wanted |= {"console": Names((), ("console",), for_clients=False)} if cluster.compute_nodes else {}
-    wanted |= {
-        f"hypervisor-{name}": Names((cluster.address_for(Use.MIGRATION, name),)) for name in cluster.compute_nodes
-    }
     return wanted | ({"database": Names((services.database.vip.ip,))} if services.database else {})

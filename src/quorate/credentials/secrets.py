@@ -149,14 +149,14 @@ class Secrets:
         _kind(name)
         return self.folder / name
 
-    def read(self, name: str) -> bytes:
-        """Reads a secret, without the trailing newline that editors add to text.
+    def read(self, name: str, version: Path | None = None) -> bytes:
+        """Reads a secret or another version of it, without the trailing newline that editors add to text.
 
         Raises:
             InputError: the secret is missing or invalid.
             Refused: another user owns the file, or can read or change it.
         """
-        kind, path = _kind(name), self.folder / name
+        kind, path = _kind(name), version or self.folder / name
         with opened(path, "secret", kind.todo) as (descriptor, status):
             if status.st_mode & 0o077:
                 raise Refused(
@@ -179,6 +179,19 @@ class Secrets:
             todo = "Correct the file, or remove it and run `quorate init` to create a new secret."
             raise InputError(f"this secret is invalid: it must be {kind.rule}", where=str(path), todo=todo)
         return content
+
+    def retired(self, name: str) -> list[bytes]:
+        """The replaced values that older backups need, newest first. Raises InputError, Refused."""
+        return [self.read(name, path) for _, path in sorted(self._retired(name).items(), reverse=True)]
+
+    def retire(self, name: str, value: bytes) -> None:
+        """Keeps a value for good. Raises InputError, Refused, OSError."""
+        if value not in self.retired(name):
+            replace_file(self.folder / f"{name}.retired-{max(self._retired(name), default=0) + 1}", value)
+
+    def _retired(self, name: str) -> dict[int, Path]:
+        found = {path.name.rpartition("-")[2]: path for path in self.folder.glob(f"{name}.retired-*")}
+        return {int(number): path for number, path in found.items() if number.isdecimal()}
 
     def create(self, names: Iterable[str]) -> list[str]:
         """Creates the missing secrets and returns their names. Existing secrets stay unchanged.
@@ -219,7 +232,7 @@ class Secrets:
                 missing.append(name)
             elif write_new(path, make()):
                 made.append(name)
-        _synchronise(self.folder)
+        synchronise(self.folder)
         if missing:
             what = "this secret is missing, and Quorate can't create it"
             raise InputError(what, where=str(self.path(missing[0])), todo=_kind(missing[0]).todo)
@@ -245,13 +258,18 @@ def opened(path: Path, noun: str, todo: str) -> Iterator[tuple[int, os.stat_resu
         os.close(descriptor)
 
 
-def _synchronise(folder: Path) -> None:
+def synchronise(folder: Path) -> None:
     """Flushes a folder's entries to disk."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
         os.fsync(descriptor)
     finally:
         os.close(descriptor)
+
+
+def maker(name: str) -> Callable[[], bytes] | None:
+    """What makes a new value of a secret. None if only another party can."""
+    return _kind(name).make
 
 
 def _kind(name: str) -> _Kind:
@@ -266,7 +284,7 @@ def replace_file(path: Path, content: bytes) -> None:
     temporary = path.with_name(f".{path.name}.{secrets.token_hex(8)}")
     if write_new(temporary, content):
         temporary.replace(path)
-    _synchronise(path.parent)
+    synchronise(path.parent)
 
 
 def write_new(path: Path, content: bytes) -> bool:

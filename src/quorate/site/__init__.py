@@ -1,6 +1,7 @@
 """A site: its cluster file, the folder with its secrets and drills, and the connection to its hosts.
 
 own_files  the folders with a site's own files for services
+holders    which hosts have got which secrets
 locks      locks for commands that must not run twice at once
 clouds     clouds.yaml for OpenStack clients
 gateways   the settings for the site's RADOS Gateways
@@ -24,9 +25,9 @@ from quorate.cluster.findings import Finding, Severity
 from quorate.cluster.loading import Loaded, read
 from quorate.cluster.model import Cluster
 from quorate.cluster.text.document import LARGEST
-from quorate.credentials import authority, derived, internal
+from quorate.credentials import authority, derived, internal, rollover
 from quorate.credentials.authority import Authority, Settled
-from quorate.credentials.secrets import Secrets
+from quorate.credentials.secrets import Secrets, write_new
 from quorate.design import health, secret_names, work_out
 from quorate.design.model import Design
 from quorate.design.pacemaker import AUTHKEY
@@ -41,6 +42,8 @@ from quorate.site import own_files
 Result = TypeVar("Result")
 DEFAULT_FILE = Path("examples/lab.yaml")
 """Used if it exists in the current folder: in a checkout, or after `quorate examples`."""
+HOLDERS = "holders.json"
+"""The record of `holders`. Only the state folders of earlier releases lack it."""
 
 
 def read_file(path: Path) -> bytes:
@@ -134,33 +137,55 @@ class Site:
 
         Raises InputError.
         """
-        found = internal.authority(self.folder, self.cluster, datetime.now(UTC))
-        found.settle()
+        return self._settled[internal.PREFIX]
+
+    @cached_property
+    def authorities(self) -> dict[str, Authority]:
+        """All CAs, by the prefix of their secrets. It creates no file."""
+        return {authority.PREFIX: self.authority, **internal.authorities(self.folder, self.cluster, datetime.now(UTC))}
+
+    @cached_property
+    def _settled(self) -> dict[str, Authority]:
+        found = {prefix: each for prefix, each in self.authorities.items() if prefix != authority.PREFIX}
+        for each in found.values():
+            each.settle()
         return found
+
+    def issuer(self, name: str) -> str:
+        """The prefix of the CA of a certificate. Empty for a secret in the secrets folder."""
+        return max((prefix for prefix in self.authorities if name.startswith(prefix)), key=len, default="")
 
     def secret(self, name: str) -> bytes:
         """The value of a `Secret` in a generated file: a secret or a certificate. Raises InputError, Refused."""
+        if name.startswith(rollover.RETIRED):
+            return b"\n".join(self.secrets.retired(name.removeprefix(rollover.RETIRED)))
+        version = rollover.other if name.startswith(rollover.OTHER) else Path
+        name = name.removeprefix(rollover.OTHER)
         if name.startswith(health.SECRET):  # derived, so that the state folders of all releases have it
-            key, host = key_of(health.SECRET, self.secrets.read(AUTHKEY).hex()), name.partition("@")[2]
+            base = self.secrets.read(AUTHKEY, version(self.secrets.path(AUTHKEY)))
+            key, host = key_of(health.SECRET, base.hex()), name.partition("@")[2]
             return (key_of(host, key) if host else key).encode()
         if name.startswith(internal.SSH):
-            return internal.ssh_key(self.internal_authority, name)
+            return internal.ssh_key(self.internal_authority, name, version)
         if name.startswith(internal.PREFIX):
-            return self.internal_authority.read(name.removeprefix(internal.PREFIX))
+            return self._settled[self.issuer(name)].read(name.removeprefix(self.issuer(name)))
         if name.startswith(authority.PREFIX):
             return self.authority.read(name.removeprefix(authority.PREFIX))
         if name.startswith(backup_schedule.PREFIX):
             return derived.read(self.secrets, name.removeprefix(backup_schedule.PREFIX))
-        return self.secrets.read(name)
+        return self.secrets.read(name, version(self.secrets.path(name)))
 
     def make_secrets(self) -> tuple[list[str], Settled]:
         """Creates missing secrets and certificates, and returns the new ones. Raises InputError, Refused."""
-        return self.secrets.create(self.secret_names()), self.authority.settle()
+        if made := self.secrets.create([AUTHKEY]):
+            write_new(self.folder / HOLDERS, b"{}")
+        return sorted(made + self.secrets.create(self.secret_names())), self.authority.settle()
 
     def secret_names(self) -> list[str]:
         """The names of all secrets in the secrets folder."""
         certificates = (authority.PREFIX, internal.PREFIX)
-        names = {name for name in secret_names(self.cluster) if not name.startswith(certificates)}
+        names = {rollover.base(name) for name in secret_names(self.cluster)}
+        names = {name for name in names if not name.startswith(certificates)}
         names = {derived.BASE if name.startswith(backup_schedule.PREFIX) else name for name in names}
         return sorted(names | ({ADMIN_SECRET} if self.cluster.services.identity else set()))
 
