@@ -1,8 +1,9 @@
 """The part of `quorate restore` and `quorate status` that compares the databases with the running cloud."""
 
-from collections.abc import Container
+from collections.abc import AsyncIterator, Container
 from dataclasses import dataclass
 
+from quorate import terminal
 from quorate.backup import settings
 from quorate.backup.catalogue import Backup
 from quorate.backup.scratch import Comparison, Scratch
@@ -78,8 +79,15 @@ async def correct(site: Site, scratch: Scratch, prospect: Prospect) -> None:
 async def correct_credentials(site: Site, scratch: Scratch, target: Target, chosen: Backup, key: bytes) -> list[str]:
     """Encrypts Identity's restored credentials with the current key. Returns those without a known key."""
     name = next(each.secret for each in site.design.keys if each.name == CREDENTIALS)
-    earlier = settings.versions(target, chosen.cluster, f"secrets/{name}", key, chosen.name)
-    return await credentials.encrypt_again(Sql(scratch.host, scratch.socket), KeyRing.parse(site.secret(name)), earlier)
+
+    async def earlier() -> AsyncIterator[bytes]:
+        for ring in site.secrets.retired(name):
+            yield ring
+        async for ring in settings.versions(target, chosen.cluster, f"secrets/{name}", key, chosen.name):
+            yield ring
+
+    current = KeyRing.parse(site.secret(name))
+    return await credentials.encrypt_again(Sql(scratch.host, scratch.socket), current, earlier())
 
 
 async def reconcile(site: Site, restored: Container[Table], prospect: Prospect, shown: Progress) -> list[QuorateError]:
@@ -104,4 +112,4 @@ async def unsolved(site: Site, hosts: Hosts) -> list[str]:
             noted, now, (await reality.look(hosts, site.design.compute_hosts)).preferring(now.places)
         )
     dismiss = f"To dismiss these differences after a restore, delete {site.folder / pending.FILE}."
-    return [*(each.text for each in noted), dismiss] if noted else []
+    return [*(terminal.one_line(each.text) for each in noted), dismiss] if noted else []
