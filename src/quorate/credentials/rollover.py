@@ -15,8 +15,8 @@ from pathlib import Path
 
 from quorate.credentials.secrets import replace_file, synchronise, write_new
 
-OTHER, RETIRED = "other-", "retired-"
-"""Prefixes among the secrets of a design: the second value to accept, and all replaced values, one in each line."""
+OTHER, ALL = "other-", "all-"
+"""Prefixes among the secrets of a design: the second value to accept, and `derived.all_values`."""
 
 
 class Stage(enum.IntEnum):
@@ -29,7 +29,7 @@ class Stage(enum.IntEnum):
 
 def base(name: str) -> str:
     """The name of a secret without those prefixes."""
-    return name.removeprefix(OTHER).removeprefix(RETIRED)
+    return name.removeprefix(OTHER).removeprefix(ALL)
 
 
 def beside(path: Path) -> tuple[Path, Path]:

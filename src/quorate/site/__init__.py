@@ -157,8 +157,8 @@ class Site:
 
     def secret(self, name: str) -> bytes:
         """The value of a `Secret` in a generated file: a secret or a certificate. Raises InputError, Refused."""
-        if name.startswith(rollover.RETIRED):
-            return b"\n".join(self.secrets.retired(name.removeprefix(rollover.RETIRED)))
+        if name.startswith(rollover.ALL):
+            return derived.all_values(self.secrets, rollover.base(name))
         version = rollover.other if name.startswith(rollover.OTHER) else Path
         name = name.removeprefix(rollover.OTHER)
         if name.startswith(health.SECRET):  # derived, so that the state folders of all releases have it

@@ -1,4 +1,4 @@
-"""Fingerprints of keys that encrypt stored data. `apply` refuses to replace such a key.
+"""Fingerprints of keys that encrypt stored data. `apply` refuses to take such a key from the hosts.
 
 `quorate init` makes a new key if the state folder has lost one. The hosts may then have the last copy of the right one.
 """

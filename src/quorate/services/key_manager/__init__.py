@@ -25,12 +25,12 @@ READS_ALL = f"""secret_acl_read: "'read':%(target.secret.read)s or role:{READER}
 """The role counts as an entry in each secret's access list, which permits only reading."""
 
 
-class FernetKey(Secret):
-    """A key of 32 bytes in Base64."""
+class FernetKeys(Secret):
+    """Keys of 32 bytes in Base64, each in an option `kek`. The first encrypts. Restored data needs replaced ones."""
 
     def spell(self, value: bytes) -> bytes:
         """The value as written into the file."""
-        return base64.urlsafe_b64encode(value)
+        return b"\nkek = ".join(map(base64.urlsafe_b64encode, value.split()))
 
 
 def blueprint(key_manager: Api, cluster: Cluster) -> Part:
@@ -49,7 +49,7 @@ def blueprint(key_manager: Api, cluster: Cluster) -> Part:
             # The older rules let no member store a key, as for a TPM or an encrypted volume.
             "oslo_policy": {"enforce_new_defaults": Default("true")},
             "queue": {"enable": "false"},
-            "simple_crypto_plugin": {"kek": (FernetKey(KEY),)},
+            "simple_crypto_plugin": {"kek": (FernetKeys(f"all-{KEY}"),)},
         },
         programs=(Program("api", UNIT, "barbican-api", "/usr/bin/barbican-wsgi-api", port=PORT),),
         files=(fingerprint(KEY), File(POLICY, (READS_ALL if shares_keys(cluster) else "{}\n",), restarts=(UNIT,))),

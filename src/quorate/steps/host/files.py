@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate import node
+from quorate.credentials.rollover import ALL
 from quorate.design import corosync
 from quorate.errors import Refused
 from quorate.hosts import Hosts, NewFile
@@ -186,12 +187,20 @@ class WriteSqlClient(WriteFile):
         return self.unverified if lacks_certificate(view) else self.content
 
 
+@dataclass(frozen=True)
+class WriteFingerprint(WriteFile):
+    """The fingerprint of a key of stored data."""
+
+    kept: tuple[bytes, ...] = field(default=(), repr=False)
+    """Those of all keys that the host gets. After a rotation, the replaced key is among them."""
+
+
 def obstacles(all_steps: Sequence[Step], view: View) -> Iterator[Obstacle]:
     """Keys of stored data that would be replaced."""
     for step in all_steps:
-        if isinstance(step, WriteFile) and step.path.startswith(fingerprints.FOLDER):
+        if isinstance(step, WriteFingerprint):
             found = view[step.host].files.get(step.path)
-            if found and found.sha256 != hashlib.sha256(step.content).hexdigest():
+            if found and found.sha256 not in (hashlib.sha256(each).hexdigest() for each in (step.content, *step.kept)):
                 yield Obstacle(
                     step.host,
                     f"the secret {step.path.removeprefix(fingerprints.FOLDER)} differs from the key in use, and "
@@ -220,6 +229,8 @@ def write(host: str, file: File, secret: Callable[[str], bytes]) -> WriteFile:
     elif file.path in (database_settings.DYNAMIC_PATH, database_settings.STATIC_PATH):
         step = WriteVariables
     written = (host, file.path, b"".join(pieces), file.mode, file.owner, file.group, reader)
+    if key := next((each for each in file.content if isinstance(each, fingerprints.Fingerprint)), None):
+        return WriteFingerprint(*written, kept=tuple(map(key.spell, secret(ALL + key.name).split())))
     if any(isinstance(each, Verifying) for each in file.content):
         others = (piece for piece, each in zip(pieces, file.content, strict=True) if not isinstance(each, Verifying))
         return WriteSqlClient(*written, unverified=b"".join(others))
