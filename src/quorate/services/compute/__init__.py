@@ -15,7 +15,7 @@ from dataclasses import replace
 
 from quorate.cluster.model import Cluster, Compute
 from quorate.services import key_manager, openstack
-from quorate.services.blocks import sizes
+from quorate.services.blocks import accepted_keys, sizes
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.slow_nodes import request_limit
@@ -78,6 +78,7 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
         settings=settings(cluster),
         programs=(*apis, workers, console.PROXY),
         files=(
+            accepted_keys.file("compute-metadata", "nova"),
             launcher(ENTRY, "patches/launchers/compute_api", restarts=tuple(api.unit for api in apis)),
             launcher(WORKERS, "patches/launchers/compute_workers", restarts=(workers.unit, apis[0].unit)),
         ),
