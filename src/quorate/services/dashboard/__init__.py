@@ -18,6 +18,7 @@ from typing import Any
 from quorate.cluster.findings import Path, Problem, Severity, quoted
 from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
+from quorate.services.blocks import accepted_keys
 from quorate.services.blocks.own_settings import SECRET, refusal, secret_in_file
 from quorate.services.dashboard import needs
 from quorate.services.declaration import Declaration
@@ -48,6 +49,7 @@ TUNABLE = (
     "FILE_UPLOAD_TEMP_DIR",
     "LOGGING",
     "OPENSTACK_CINDER_FEATURES",
+    "SECRET_KEY_FALLBACKS",
     "WEBSSO_CHOICES",
     "WEBSSO_INITIAL_CHOICE",
 )
@@ -93,7 +95,7 @@ def blueprint(dashboard: Api, cluster: Cluster) -> Part:
         config=SETTINGS,
         settings={},
         programs=(program,),
-        files=(needs.completed(file, dashboard.settings, problems, cluster),),
+        files=(accepted_keys.file(KEY, "horizon"), needs.completed(file, dashboard.settings, problems, cluster),),
         packages=("python3-mysqldb",),
         databases=(),
         schemas=(Schema("horizon", KEY, dashboard.on, (MANAGE, "migrate", "sessions"), "horizon", (REVISIONS,)),),
@@ -167,6 +169,12 @@ from openstack_dashboard.settings import HORIZON_CONFIG
 SECRET_KEY = \"""",
         Secret(KEY),
         f"""\"
+# Read on use, so that a rotation needs only one restart. Django insists on a list.
+class _AcceptedKeys(list):
+    def __iter__(self):
+        with open("{accepted_keys.FOLDER}{KEY}") as file:
+            return iter(file.read().split())
+SECRET_KEY_FALLBACKS = _AcceptedKeys()
 SESSION_ENGINE = "django.contrib.sessions.backends.db"
 DATABASES = {{
     "default": {{
