@@ -15,7 +15,17 @@ from quorate.services import messaging
 from quorate.services.messaging import rabbitmq
 from quorate.services.network import ovn
 from quorate.services.parts import Clone
-from quorate.steps.data import brokers, databases, encryption, exemptions, identity, migrations, openid, passwords
+from quorate.steps.data import (
+    brokers,
+    cookie,
+    databases,
+    encryption,
+    exemptions,
+    identity,
+    migrations,
+    openid,
+    passwords,
+)
 from quorate.steps.data.first import ChooseFirst
 from quorate.steps.data.keys import WriteKeys
 from quorate.steps.data.migrations import Migrate
@@ -92,6 +102,7 @@ def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
 
 def _broker_steps(design: Design, secret: Callable[[str], bytes]) -> Iterator[Step]:
     if service := design.services.get(messaging.NAME):
+        yield from cookie.steps(design, secret)
         if not service.volume:
             yield ChooseFirst("broker", service.hosts, rabbitmq.MARK, rabbitmq.BEGINS)  # see `node/units/find_peer.py`
         yield brokers.set_password(service.hosts, secret)
