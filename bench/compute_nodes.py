@@ -35,7 +35,8 @@ def pings(count: int) -> float:
 def room(count: int) -> float:
     """The processor seconds to place the servers of each node on the others, with 30 on each."""
     servers: dict[str, list[Record]] = {
-        str(n): [{"id": f"{n}.{m}", "metadata": {}} for m in range(30)] for n in range(count)
+        str(n): [{"id": f"{n}.{m}", "metadata": {}, "tenant_id": "", "flavor": {}} for m in range(30)]
+        for n in range(count)
     }
     needs = {each["id"]: {MEMORY: 4096, "VCPU": 2} for own in servers.values() for each in own}
     free = {name: {MEMORY: 65536 + int(name) * 7919 % 4096, "VCPU": 64} for name in servers}

@@ -34,7 +34,8 @@ class Cloud:
         self.now, self.settings = time.time(), {"after": 10, "at_most": 1, "racks": {}}
         usual = {HOST: "cmp1", STATE: "active", TASK: None, "metadata": {}, "image": "i", "flavor": {"ephemeral": 0}}
         self.records = {
-            name: usual | {"id": name, "action": "evacuate"} | own for name, own in (servers or {"a": {}}).items()
+            name: usual | {"id": name, "action": "evacuate", "tenant_id": "p"} | own
+            for name, own in (servers or {"a": {}}).items()
         }
         self.nodes = {name: {"host": name, "state": "up", "zone": "z"} for name in NODES}
         self.free, self.server_groups, self.shared = dict.fromkeys(NODES, 100), [], set(NODES)
@@ -188,6 +189,17 @@ def test_nova_is_spared_while_a_bmc_or_a_target_works():
     with mock.patch.object(cloud, "servers", side_effect=AssertionError("only the end needs a new list")):
         assert "evacuating" in cloud.run(Cloud.TAKES - 1)
     assert "evacuating" not in cloud.run(1) and cloud.moved == ["a"]
+
+
+@pytest.mark.parametrize("at_once", [1, 4])
+def test_a_priority_counts_only_within_its_project(monkeypatch, at_once):
+    monkeypatch.setattr(recovery, "AT_ONCE", at_once)
+    eager = {f"a{n}": {"tenant_id": "a", "metadata": {PRIORITY: str(n)}} for n in (7, 8, 9)}
+    cloud = Cloud(**eager, b0={}, b1={}, vital={"flavor": {"ephemeral": 0, "extra_specs": {PRIORITY: "1"}}})
+    cloud.set_power("off")
+    cloud.broken.add("supply")
+    cloud.run(150)
+    assert cloud.moved == ["vital", "a9", "b0", "a8", "b1", "a7"]
 
 
 def test_some_servers_wait_and_the_others_move_by_priority():

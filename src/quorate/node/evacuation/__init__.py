@@ -5,6 +5,7 @@ recovery    the steps for a silent node, and why no server runs twice
 impaired    the steps for a node that answers, but has lost its storage or a network, or hangs
 stages      the progress, as Nova stores it
 servers     which servers move, and when
+order       the order in which servers leave a node
 properties  a server's opt-out and priority
 survey      the servers that a failure would leave down
 room        whether they fit on the other nodes

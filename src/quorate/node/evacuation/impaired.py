@@ -16,6 +16,7 @@ from collections.abc import Mapping, Sequence
 
 from quorate.node.evacuation import room, servers, stages
 from quorate.node.evacuation.nova import FOR_SURVEYS, IMPAIRED, STATE, TASK, VOLUMES, Nova, Record, age
+from quorate.node.evacuation.order import Order
 from quorate.node.evacuation.servers import Server
 from quorate.node.health.conditions import Condition
 from quorate.node.health.paths import SKEW
@@ -44,6 +45,7 @@ class Impaired:
 
     def __init__(self, settings: Record, nova: Nova) -> None:
         self._settings, self._nova = settings, nova
+        self._order = Order()
         self._conditions: dict[str, list[Condition]] = {}
         self._tried: dict[str, set[str]] = {}
         """By node: the servers whose migration was requested."""
@@ -162,10 +164,12 @@ class Impaired:
         moving = sum(each.record[TASK] == "migrating" for each in running)
         due = [
             each
-            for each in sorted(wanted, key=lambda each: -each.priority)
+            for each in wanted
             if each.record["id"] not in tried and not each.record[TASK] and not each.record.get("encrypted")
         ]
-        for server in due[: max(0, AT_ONCE - moving)]:
+        places = self._order.places(each.record for each in due)
+        for server in sorted(due, key=lambda each: places[each.record["id"]])[: max(0, AT_ONCE - moving)]:
+            self._order.note_turn(server.record)
             try:
                 self._nova.act(server.record, "os-migrateLive", host=None, block_migration="auto")
                 print(f"{name}: migration of {server.record['id']} requested", file=sys.stderr)

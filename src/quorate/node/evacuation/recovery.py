@@ -20,6 +20,7 @@ from concurrent.futures import Future
 from quorate.node.evacuation import servers, stages
 from quorate.node.evacuation.impaired import FENCE, Impaired
 from quorate.node.evacuation.nova import HOST, Nova, Record, age, is_left_alone
+from quorate.node.evacuation.order import Order
 from quorate.node.evacuation.servers import TOGETHER, Server
 from quorate.node.shared.errors import Failed
 from quorate.node.shared.pings import Pings
@@ -37,6 +38,7 @@ class Recovery:
 
     def __init__(self, settings: Record, nova: Nova, pings: Pings, switch: Callable[[str, str], Future[str]]) -> None:
         self._settings, self._nova, self._pings, self._switch = settings, nova, pings, switch
+        self._order = Order()
         self._switching: dict[str, tuple[str, Future[str]]] = {}
         self._errors: dict[tuple[str, str], tuple[float, str]] = {}
         """By node or server, and action: the time and the text of the last failure."""
@@ -150,7 +152,9 @@ class Recovery:
                 moving += bool(each.under_way) and not each.is_stuck and not is_lost
             elif (is_dead or each.must_leave) and self._may_try(each.record["id"], "evacuate"):
                 due.append(each)
-        for server in sorted(due, key=lambda each: -each.priority)[: max(0, AT_ONCE - moving)]:
+        places = self._order.places(each.record for each in due)
+        for server in sorted(due, key=lambda each: places[each.record["id"]])[: max(0, AT_ONCE - moving)]:
+            self._order.note_turn(server.record)
             self._request(server)
         if moving or due:
             self.is_moving = True

@@ -8,8 +8,8 @@ from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from quorate.node.evacuation import properties
 from quorate.node.evacuation.nova import HOST, Nova, Record
+from quorate.node.evacuation.order import Order
 
 MEMORY = "MEMORY_MB"
 
@@ -30,8 +30,8 @@ class Room:
         """The IDs of those servers of the lost nodes for which there is no room."""
         free = {name: each for name, each in self.free.items() if name not in lost}
         joined: Counter[tuple[str, str]] = Counter()
-        found = []
-        for server in sorted(servers, key=lambda each: -properties.priority(each["metadata"])):
+        found, places = [], Order().places(servers)
+        for server in sorted(servers, key=lambda each: places[each["id"]]):
             needs, zone = self.needs.get(server["id"], {}), server.get("pinned_availability_zone")
             group, most, members = self.apart.get(server["id"], ("", len(servers), Counter()))
             for name in sorted(free, key=lambda name: -free[name].get(MEMORY, 0)):

@@ -1,4 +1,4 @@
-"""Which servers of a dead compute node move, and in which order."""
+"""Which servers of a dead compute node move, and when."""
 
 import itertools
 from collections.abc import Collection, Sequence
@@ -103,11 +103,6 @@ class Server:
         if self.attempts and self.attempts[0]["status"] == NO_ROOM:
             pause = min(pause, since_more_room + 1)  # Nova's times are whole seconds
         return not self.obstacle and (not self.attempts or age(self.attempts[0]["created_at"]) > pause)
-
-    @property
-    def priority(self) -> int:
-        """Higher ones move first."""
-        return properties.priority(self.record["metadata"])
 
 
 def listed(reasons: dict[str, str], most: int = 3) -> str:
