@@ -158,10 +158,10 @@ def _rows(number: int | None) -> str:
 
 
 def _show_prospect(prospect: Prospect) -> None:
-    if texts := [each.text for each in prospect.corrections if each.text]:
+    if texts := [terminal.one_line(each.text) for each in prospect.corrections if each.text]:
         terminal.out("Quorate corrects these records:", *texts, sep="\n  ")
-    if prospect.differences:
-        terminal.out("These differences will remain:", *(each.text for each in prospect.differences), sep="\n  ")
+    if texts := [terminal.one_line(each.text) for each in prospect.differences]:
+        terminal.out("These differences will remain:", *texts, sep="\n  ")
     if prospect.silent:
         terminal.out(
             f"No answer from {', '.join(prospect.silent)}. Servers there can't be compared: Nova may stop them, or "
