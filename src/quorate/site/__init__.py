@@ -3,6 +3,7 @@
 own_files  the folders with a site's own files for services
 holders    which hosts have got which secrets
 locks      locks for commands that must not run twice at once
+trail      records those commands in the audit trail
 clouds     clouds.yaml for OpenStack clients
 gateways   the settings for the site's RADOS Gateways
 lab_spec   the lab for a cluster file, and its start

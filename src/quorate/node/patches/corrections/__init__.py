@@ -4,6 +4,10 @@ broker_failover     lets OpenStack's services leave a broker whose host is off
 tls_errors          keeps the failure of one TLS connection away from the others
 transactions        continues a transaction after a failover of the database
 cached_tokens       keeps tokens out of Keystone's cache
+request_state       gives each of Keystone's threads its own state of a request
+identity_audit      writes Keystone's logins and changes to the audit trail
+template_sources    keeps the URLs of Heat's users away from the site's networks
+ceph_reserve        ends uploads of images while Ceph is nearly full
 neutron_retries     lets Nova repeat requests that Neutron answers with 503
 lost_builds         gives servers whose creation was interrupted the state ERROR
 snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph
@@ -13,5 +17,6 @@ apparmor            keeps live migrations away from nodes that lack the source's
 paused_servers      starts an active server after a boot, even if its QEMU was paused
 crashed_servers     restarts a server whose QEMU has crashed
 guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver
+metadata_secrets    lets Nova's metadata API accept two shared secrets
 dead_consoles       refuses consoles and diagnostics of a dead compute node at once
 """
