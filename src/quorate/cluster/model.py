@@ -272,6 +272,13 @@ class Identity(Api):
     openid: OpenId | None = None
 
 
+class Orchestration(Api):
+    """Heat."""
+
+    template_sources: tuple[IPv4Network, ...] = ()
+    """Where users' URLs may lead, besides public addresses."""
+
+
 class Image(Api):
     """Glance. With the store `drbd` it is active on one node, where the volume is mounted."""
 
@@ -405,7 +412,7 @@ class Services(Model):
     compute: Compute | None = None
     network: NetworkService | None = None
     block_storage: BlockStorage | None = Field(default=None, alias="block-storage")
-    orchestration: Api | None = None
+    orchestration: Orchestration | None = None
     key_manager: Api | None = Field(default=None, alias="key-manager")
     load_balancer: Api | None = Field(default=None, alias="load-balancer")
     dashboard: Api | None = None

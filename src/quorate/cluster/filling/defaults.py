@@ -38,6 +38,7 @@ from quorate.cluster.keys.schema import (
     WrittenNetwork,
     WrittenNetworkService,
     WrittenObjective,
+    WrittenOrchestration,
 )
 from quorate.cluster.keys.schema_facility import WrittenWaiver
 from quorate.cluster.model import (
@@ -55,6 +56,7 @@ from quorate.cluster.model import (
     Messaging,
     Network,
     Objective,
+    Orchestration,
     Services,
     SingleThreadedApi,
     Store,
@@ -325,6 +327,8 @@ def _api(
     api = Api(engine=engine, on=on, settings=settings, files=written.files)
     if isinstance(written, WrittenIdentity):
         return Identity(**dict(api), openid=work_out_openid(worked, written.openid))
+    if isinstance(written, WrittenOrchestration):
+        api = Orchestration(**dict(api), **worked.given(path, written, "template_sources"))
     if isinstance(written, WrittenImage):
         assert store, "images have a store by default"
         size = worked.choose((*path, "size"), written.size, 1 << 30, ENOUGH) if is_replicated else None

@@ -224,6 +224,7 @@ class WrittenOrchestration(WrittenApi):
     """Orchestration."""
 
     ENGINE, NEEDS = "heat", ("database", "messaging", "identity")
+    template_sources: values.Destinations = None
 
 
 class WrittenKeyManager(WrittenApi):

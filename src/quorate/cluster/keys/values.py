@@ -116,6 +116,15 @@ def _network(value: object) -> IPv4Network:
     return network
 
 
+def _destination(value: object) -> IPv4Network:
+    written = text(value, "10.9.0.80")
+    try:
+        return IPv4Network(written)
+    except ValueError:
+        what = f"{quoted(written)} is neither an IPv4 address nor a network"
+        raise wrong("bad-network", what, "For example `10.9.0.80` or `10.9.0.0/24`.") from None
+
+
 def _time(value: object, example: str) -> timedelta:
     """A duration, which may be zero."""
     written = text(value, example) if not isinstance(value, int) or isinstance(value, bool) else str(value)
@@ -380,6 +389,7 @@ Memory = Annotated[int | None, BeforeValidator(_bytes)]
 Zone = Annotated[str | None, BeforeValidator(_identifier("an availability zone", "north"))]
 CpuModel = Annotated[str | None, BeforeValidator(_identifier("a CPU model", "EPYC-Milan"))]
 Login = Annotated[str | None, BeforeValidator(_identifier("a user", "deploy"))]
+Destinations = Annotated[tuple[IPv4Network, ...] | None, BeforeValidator(_several(_destination))]
 Cidr = Annotated[IPv4Network | None, BeforeValidator(_network)]
 Duration = Annotated[timedelta | None, BeforeValidator(_duration)]
 BmcTimeout = Annotated[timedelta | None, BeforeValidator(_setting("5s", "60s"))]

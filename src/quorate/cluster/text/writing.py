@@ -28,6 +28,7 @@ from quorate.cluster.model import (
     NetworkService,
     Node,
     Objective,
+    Orchestration,
     ProviderNetwork,
     Services,
     SingleThreadedApi,
@@ -223,6 +224,8 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
         spelled |= {"probe_interval": units.write_duration(service.probe_interval)}
     if isinstance(service, NetworkService) and service.resolvers:
         spelled |= {"resolvers": [*map(str, service.resolvers)]}
+    if isinstance(service, Orchestration) and service.template_sources:
+        spelled |= {"template_sources": [*map(str, service.template_sources)]}
     spelled |= {"settings": service.settings} if service.settings else {}
     return spelled | ({"files": service.files} if isinstance(service, Api) and service.files else {})
 
