@@ -70,7 +70,7 @@ with socket.create_connection((sys.argv[1], 5900 + int(sys.argv[2]))) as plain:
 @pytest.mark.long
 def test_a_running_server_gets_the_renewed_certificate_of_its_console(reference: Site) -> None:
     server = first(reference)
-    host, folder = server[HOST], console.QEMU_FOLDER
+    host, folder, qemu = server[HOST], console.QEMU_FOLDER, migration.QEMU_FOLDER
     display = reference.on(host, "virsh", "vncdisplay", server["id"]).strip().split(":")
 
     def presented_after(change: str) -> str:
@@ -78,7 +78,7 @@ def test_a_running_server_gets_the_renewed_certificate_of_its_console(reference:
         return reference.on(host, "python3", "-c", PRESENTED, *display)
 
     try:
-        other = presented_after(f"mkdir old; mv server-* old; cp -p {migration.QEMU_FOLDER}/server-* .")
+        other = presented_after(f"mkdir old; mv *.pem old; cp -p {qemu}/server-* {qemu}/ca-cert.pem .")
     finally:
         own = presented_after("mv old/* .; rmdir old")
     assert other != own == reference.on(host, "openssl", "x509", "-in", f"{folder}/server-cert.pem")

@@ -15,6 +15,7 @@ facility    the facility as typed data, with default failure rates and repair ti
 findings    findings with position and fix, and suggestions for misspelt names
 graphs      the order and the cycles of dependencies
 units       durations and sizes with their units, `30s` and `2GiB`
+chassis     the ID of a host in OVN
 interfaces  the port and the adapter that the name of an interface shows
 
 ceph        the section `ceph`: its keys, defaults and checks

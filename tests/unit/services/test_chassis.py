@@ -87,7 +87,7 @@ def test_open_vswitch_accepts_its_settings(vsctl: Callable[..., str]) -> None:
         [[_, *settings]] = commands("cmp1")
         vsctl(*settings)
     found = ids(vsctl)
-    assert found["ovn-remote"] == "ssl:10.20.0.11:6642,ssl:10.20.0.12:6642,ssl:10.20.0.13:6642"
+    assert found["ovn-remote"] == "ssl:10.20.0.11:16642,ssl:10.20.0.12:16642,ssl:10.20.0.13:16642"
     assert (found["hostname"], found["ovn-encap-type"], found["ovn-encap-ip"]) == ("cmp1", "geneve", "10.20.0.101")
     assert "ovn-bridge-mappings" not in found
     assert "ovn-cms-options" not in found

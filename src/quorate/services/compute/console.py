@@ -4,17 +4,20 @@
 
 Each of the three connections has TLS. The proxy checks the token in the console's URL. Tokens are in the database, so
 the same URL works with another proxy after a failure. QEMU accepts only clients with a certificate of the internal CA.
-The certificate of compute nodes isn't valid for clients, so one compute node can't open the consoles of another.
+No compute node has one, and QEMU's own opens no console (`quorate.credentials.consoles`).
 """
 
 from quorate.cluster.model import Cluster
 from quorate.services import openstack
 from quorate.services.blocks.own_settings import Default
-from quorate.services.front import INTERNAL_CA
 from quorate.services.openstack.programs import HANG_TIMER, Program, Service, certificate
 from quorate.services.parts import Backend, File, Listener, Part, Reach, Secret
 
 PORT = 6080
+PROXY_CA = "/etc/quorate/tls/console-ca.pem"
+"""The proxy reads it for each connection."""
+TRUSTED = (Secret("internal-ca"), Secret("internal-console-ca"))
+"""Both sides have the same. The consoles of earlier releases present a certificate of the internal CA."""
 QEMU_FOLDER = "/etc/pki/libvirt-vnc"
 """libvirt's default, which its AppArmor profile permits. The names of the files are QEMU's."""
 QEMU = f"""\
@@ -52,8 +55,9 @@ def proxies(nova: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
     addresses = {host: str(cluster.internal_address(host)) for host in on}
     path, restarts = f"/etc/systemd/system/{PROXY.unit}.d/quorate.conf", (PROXY.unit, nova.programs[0].unit)
     servers = {host: f"{address}:{PORT}" for host, address in addresses.items()}
+    trusted = File(PROXY_CA, TRUSTED if cluster.compute_nodes else TRUSTED[:1])
     return Part(
-        files={host: (File(path, (_drop_in(nova, addresses[host]),), restarts=restarts),) for host in on},
+        files={host: (trusted, File(path, (_drop_in(nova, addresses[host]),), restarts=restarts)) for host in on},
         listeners={
             host: (Listener(PORT, address, "hang_timer.py", Reach.CLUSTER, user=nova.project, is_trusted=True),)
             for host, address in addresses.items()
@@ -67,7 +71,7 @@ def _drop_in(nova: Service, address: str) -> str:
 [Service]
 Environment=OS_VNC__NOVNCPROXY_HOST={address} OS_VNC__NOVNCPROXY_PORT={PORT}
 Environment=OS_DEFAULT__SSL_ONLY=true OS_DEFAULT__CERT={certificate(nova)}
-Environment=OS_VNC__AUTH_SCHEMES=vencrypt OS_VNC__VENCRYPT_CA_CERTS={INTERNAL_CA}
+Environment=OS_VNC__AUTH_SCHEMES=vencrypt OS_VNC__VENCRYPT_CA_CERTS={PROXY_CA}
 Environment=OS_VNC__VENCRYPT_CLIENT_CERT={certificate(nova)} OS_VNC__VENCRYPT_CLIENT_KEY={certificate(nova)}
 # At the level INFO it logs each URL with its token.
 Environment=OS_DEFAULT__DEFAULT_LOG_LEVELS=nova.console.websocketproxy=WARN,amqp=WARN,sqlalchemy=WARN
@@ -89,9 +93,10 @@ def settings(host: str, cluster: Cluster) -> dict[str, str]:
 
 def qemu_files(libvirt: str) -> tuple[File, ...]:
     """The files of a compute node. `libvirt` is the unit."""
-    pair = (Secret("internal-console"),)
+    pair = (Secret("internal-console-server"),)
     return (
-        File(f"{QEMU_FOLDER}/ca-cert.pem", (Secret("internal-ca"),), restarts=(RELOAD,)),
+        File(f"{QEMU_FOLDER}/ca-crl.pem", (Secret("internal-console-revoked"),), restarts=(RELOAD,)),
+        File(f"{QEMU_FOLDER}/ca-cert.pem", TRUSTED, restarts=(RELOAD,)),
         *(
             File(f"{QEMU_FOLDER}/server-{part}.pem", pair, 0o640, (RELOAD,), group="libvirt-qemu")
             for part in ("cert", "key")

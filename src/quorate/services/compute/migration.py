@@ -4,7 +4,8 @@
     cold migration, resize  Nova copies local disks with scp
 
 libvirt gives full control of a host to every client that it accepts. So it accepts only the certificates of the compute
-nodes in the cluster file, and none of the other services that have one from the internal CA.
+nodes in the cluster file, which only root can read. A guest that breaks into QEMU can read QEMU's, so those have
+another CA.
 
 Nova has an SSH server of its own, which runs as the user `nova`. So the site's SSH server, its rules and its host keys
 don't matter, and Nova's key opens no other account.
@@ -52,7 +53,8 @@ def _address(host: str, cluster: Cluster) -> str:
 
 
 def _tls(host: str, libvirt: str, allowed: str, cluster: Cluster) -> tuple[File, ...]:
-    ca, pair, restarts = (Secret("internal-ca"),), (Secret(f"internal-hypervisor-{host}"),), (libvirt,)
+    pair, of_qemu = ((Secret(f"internal-{program}-hypervisor-{host}"),) for program in ("libvirt", "qemu"))
+    restarts = (libvirt,)
     daemon = f"""\
 {HEAD} The other settings are libvirt's defaults.
 # The default comes from the firmware. No server can move between two hosts that have the same.
@@ -67,13 +69,14 @@ tls_allowed_dn_list = [
     return (
         File("/etc/libvirt/libvirtd.conf", (daemon, allowed, "]\n"), restarts=restarts),
         File(f"/etc/systemd/system/{TLS_SOCKET}.d/quorate.conf", (socket,), restarts=(TLS_SOCKET,)),
-        File("/etc/pki/CA/cacert.pem", ca, restarts=restarts),
+        File("/etc/pki/CA/cacert.pem", (Secret("internal-libvirt-ca"),), restarts=restarts),
         # Nova's own process connects only to the local libvirt, which is the client of the other host.
         *(File(f"/etc/pki/libvirt/{side}cert.pem", pair, 0o600, restarts) for side in sides),
         *(File(f"/etc/pki/libvirt/private/{side}key.pem", pair, 0o600, restarts) for side in sides),
-        File(f"{QEMU_FOLDER}/ca-cert.pem", ca),
+        # QEMU reads these for each migration.
+        File(f"{QEMU_FOLDER}/ca-cert.pem", (Secret("internal-qemu-ca"),)),
         *(
-            File(f"{QEMU_FOLDER}/{side}-{part}.pem", pair, 0o640, group="libvirt-qemu")
+            File(f"{QEMU_FOLDER}/{side}-{part}.pem", of_qemu, 0o640, group="libvirt-qemu")
             for side in sides
             for part in ("cert", "key")
         ),
@@ -100,18 +103,23 @@ Subsystem sftp internal-sftp
     GlobalKnownHostsFile {FOLDER}/known_hosts
     StrictHostKeyChecking yes
 """
-    permitted = ('restrict,from="', addresses, '" ', Secret("internal-ssh-client.pub"), "\n")
     return (
         File(f"{FOLDER}/sshd_config", (server,), restarts=(SSH,)),
         File(f"{FOLDER}/host_key", (Secret("internal-ssh-host"),), 0o640, (SSH,), group="nova"),
         File(f"{FOLDER}/client_key", (Secret("internal-ssh-client"),), 0o640, group="nova"),
-        File(f"{FOLDER}/authorized_keys", permitted),
-        File(f"{FOLDER}/known_hosts", ("migration ", Secret("internal-ssh-host.pub"), "\n")),
+        File(f"{FOLDER}/authorized_keys", _accepted("client", 'restrict,from="', addresses, '" ')),
+        File(f"{FOLDER}/known_hosts", _accepted("host", "migration ")),
         File(
             "/etc/ssh/ssh_config.d/quorate-migration.conf", (f"{HEAD}\nMatch localuser nova host ", addresses, client)
         ),
         File(f"/etc/systemd/system/{SSH}", (SSH_UNIT,), restarts=(SSH,)),
     )
+
+
+def _accepted(side: str, *start: str) -> tuple[str | Secret, ...]:
+    """A line for each of the two public keys of a rotation."""
+    name = f"internal-ssh-{side}.pub"
+    return (*start, Secret(name), "\n", *start, Secret(f"other-{name}"), "\n")
 
 
 SSH_UNIT = f"""\

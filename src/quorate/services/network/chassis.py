@@ -10,11 +10,11 @@ OVN gets its settings from Open vSwitch's database. A unit writes them there bef
 change only this unit runs again: a restart of the controller would interrupt the servers' networks.
 """
 
-import uuid
 from collections.abc import Iterable, Iterator, Mapping
 
+from quorate.cluster.chassis import chassis_id as chassis_id
 from quorate.cluster.model import Cluster, NetworkService, Use
-from quorate.services.network import ovn
+from quorate.services.network import ovn, relay
 from quorate.services.parts import File, Listener, Part, Reach, Unit, join
 
 METADATA = "neutron-ovn-metadata-agent.service"
@@ -67,11 +67,6 @@ def _files(host: str, cluster: Cluster) -> tuple[File, ...]:
         File("/etc/systemd/system/ovsdb-server.service.d/quorate.conf", (RESTART_ALONE,)),
         File("/etc/systemd/system/ovs-vswitchd.service.d/quorate.conf", (RESTART_ALONE, WITHOUT_BFD)),
     )
-
-
-def chassis_id(host: str, cluster: str) -> str:
-    """The ID of a host in OVN."""
-    return str(uuid.uuid5(uuid.NAMESPACE_DNS, f"{host}.{cluster}"))
 
 
 def gateways_needed(cluster: Cluster) -> int:
@@ -127,7 +122,7 @@ def _commands(host: str, chassis: str, cluster: Cluster, network: NetworkService
         "system-id": chassis,
         # Neutron looks for the chassis of a server by the name that Nova has for the host. By default it may be longer.
         "hostname": host,
-        "ovn-remote": ovn.connection(ovn.SOUTHBOUND, network, cluster),
+        "ovn-remote": relay.connection(host, network, cluster),
         "ovn-remote-probe-interval": str(ovn.probe_interval(network)),
         "ovn-encap-type": "geneve",
         "ovn-encap-ip": str(cluster.address_for(Use.TUNNEL, host)),

@@ -13,7 +13,8 @@ such periods, so with the 60 s of other deployers no port would come up for two 
 expected, and not measured. For another `probe_interval`, a server needs a configuration file.
 
 All connections use TLS. Servers accept only clients with a certificate from the site's CA, as anyone with access to the
-databases controls all networks. Hypervisors need one, too.
+databases controls all networks. Dedicated compute nodes have none, and use a `relay`. All programs read changed
+certificates and CAs by themselves, but check a peer only when it connects.
 """
 
 import json
@@ -26,10 +27,13 @@ from quorate.services.parts import File, Listener, Part, Reach, Secret, Unit
 
 CENTRAL = "ovn-central.service"
 NORTHD = "ovn-northd.service"
+RECONNECT = "quorate-ovn-reconnect.service"
 SERVERS = 3
 """The most servers of a database. More would slow writes down."""
 
 CA = "/etc/quorate/tls/ca.pem"
+TRUSTED = "/etc/quorate/tls/ovn-trusted.pem"
+"""A copy of `CA`, whose change restarts `RECONNECT`."""
 CERTIFICATE = "/etc/quorate/tls/ovn.pem"
 SECRET = "tls-ovn_databases"  # noqa: S105
 CREATE = "/usr/lib/quorate/ovn_database.py"
@@ -120,6 +124,7 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
     clients = (*network.on, *chassis_of(cluster))
     units = (
         Unit(CENTRAL, enabled=True),
+        Unit(RECONNECT, enabled=True),
         *(
             Unit(name, enabled=False, beside=CENTRAL, watched=True)
             for name in (*(each.unit for each in DATABASES), NORTHD)
@@ -145,6 +150,8 @@ def _files(host: str, network: NetworkService, cluster: Cluster) -> Iterable[Fil
         if network.probe_interval:
             yield File(database.settings, (_settings(database, host, network, cluster),), restarts=restarts)
     yield File(_drop_in(NORTHD), (_northd(network, cluster),), restarts=restarts)
+    yield File(f"/etc/systemd/system/{RECONNECT}", (_reconnect(),))
+    yield File(TRUSTED, (Secret("tls-ca"),), restarts=(RECONNECT,))
 
 
 def _certificates(host: str, network: NetworkService) -> Iterable[File]:
@@ -170,6 +177,22 @@ def _central() -> str:
 [Unit]
 # While this unit is active, systemd starts these, and again whenever one ends.
 Upholds={units}
+"""
+
+
+def _reconnect() -> str:
+    stops = (f"ExecStop=-/usr/bin/ovs-appctl -T 30 -t {each.control} ovsdb-server/reconnect\n" for each in DATABASES)
+    return f"""\
+[Unit]
+Description=Makes the clients of OVN's databases show their certificates again, when it restarts
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/true
+{"".join(stops)}
+[Install]
+WantedBy=multi-user.target
 """
 
 
