@@ -15,6 +15,7 @@ from quorate.proof.budget import START, STOP
 from quorate.services.blocks import watchdog
 from quorate.services.compute.hypervisor import COMPUTE
 from quorate.services.database import galera_eviction, mariadb
+from quorate.services.network import ovn, relay
 from quorate.steps.data.databases import CreateSchemas, sql_state
 from quorate.steps.data.identity import Register
 from quorate.steps.data.migrations import Migrate
@@ -77,7 +78,9 @@ def _known(step: Step, design: Design, view: View) -> Iterator[Effect]:
             yield Effect(mariadb.NAME, Kind.STOP, UNKNOWN, "it moves into a Galera cluster")
         case StartUnits():
             for unit in (each for each in step.outdated(view) if not each.endswith(WITHOUT_CLIENTS)):
-                if COMPUTE in step.files:
+                if unit in (relay.UNIT, ovn.RECONNECT):
+                    yield Effect(unit, Kind.ROLLING_RESTART, STOP + START, "clients of OVN connect again")
+                elif COMPUTE in step.files:
                     yield Effect(unit, Kind.ROLLING_RESTART, STOP + START, "on each compute node")
                 else:
                     yield Effect(unit, Kind.STOP, STOP + START, "it restarts on all controllers at once")

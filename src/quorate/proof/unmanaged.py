@@ -10,7 +10,7 @@ from quorate.services.block_storage import initiator, volume_backups
 from quorate.services.blocks import watchdog
 from quorate.services.blocks.slow_nodes import stretched
 from quorate.services.compute import console, hypervisor
-from quorate.services.network import chassis, ovn
+from quorate.services.network import chassis, ovn, relay
 from quorate.services.openstack import memcached
 from quorate.services.openstack.programs import INTERVAL_OF_SEVERAL
 from quorate.services.parts import Unit
@@ -20,6 +20,7 @@ NO_CHANGES = "the host's servers keep running, but can't be created or changed"
 NO_PORTS = "existing ports of the host keep working; changes wait"
 EFFECTS = {
     **{each.unit: "the other two database servers continue; traffic isn't affected" for each in ovn.DATABASES},
+    relay.UNIT: "compute nodes connect to another one; traffic isn't affected",
     memcached.UNIT: "services do without its cached values; requests are a little slower",
     ovn.NORTHD: "changes of networks wait until another one is active; traffic isn't affected",
     "ovsdb-server.service": NO_PORTS,

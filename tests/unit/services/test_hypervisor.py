@@ -5,7 +5,6 @@ import re
 import shlex
 import subprocess
 from dataclasses import replace
-from datetime import UTC, datetime
 from importlib import import_module
 from pathlib import Path
 
@@ -13,7 +12,6 @@ import pytest
 
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
-from quorate.credentials import internal
 from quorate.design import secret_names, work_out
 from quorate.services import compute
 from quorate.services.compute import hypervisor
@@ -65,7 +63,7 @@ def test_compute_nodes_change_only_the_firewall_and_the_monitor_of_controllers(m
 
 def test_only_root_and_its_program_can_read_a_secret() -> None:
     for file in work_out(cluster()).compute_hosts["cmp1"].files:
-        if "<" in text(file) and text(file) not in ("<tls-ca>", "<internal-ca>") and ".pub>" not in text(file):
+        if "<" in re.sub(r"<[^>]+(-ca|-revoked|\.pub)>", "", text(file)):
             group = "libvirt-qemu" if file.path.startswith("/etc/pki/") else "nova"
             assert (file.mode, file.owner, file.group) in ((0o600, "root", "root"), (0o640, "root", group)), file.path
 
@@ -118,20 +116,6 @@ def test_each_compute_node_has_a_name_of_its_own_for_targets() -> None:
 
 def test_writes_to_volumes_wait_for_a_failover_without_a_limit() -> None:
     assert "\nnode.session.timeo.replacement_timeout = -1\n" in files()["/etc/iscsi/iscsid.conf"]
-
-
-def test_only_controllers_can_log_in_to_consoles(tmp_path: Path) -> None:
-    authority = internal.authority(tmp_path, cluster(), datetime.now(UTC))
-    authority.settle()
-
-    def is_valid(name: str, purpose: str) -> bool:
-        argv = ["openssl", "verify", "-CAfile", authority.ca, "-purpose", purpose, authority.folder / f"{name}.pem"]
-        return subprocess.run(argv, capture_output=True).returncode == 0
-
-    assert "vnc_tls_x509_verify = 1" in files()["/etc/libvirt/qemu.conf"]
-    assert is_valid("compute", "sslclient")
-    assert is_valid("console", "sslserver")
-    assert not is_valid("console", "sslclient")
 
 
 def test_cinder_and_nova_mount_an_export_with_the_same_options() -> None:

@@ -16,7 +16,7 @@ from quorate.services.blocks import ceph, external_stores, node_programs
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.compute import console, migration, shutdown
-from quorate.services.network import chassis, ovn
+from quorate.services.network import chassis, relay
 from quorate.services.network.chassis import CONTROLLER, METADATA, SWITCH
 from quorate.services.openstack import Service, Settings, own_files
 from quorate.services.parts import File, Part, Secret, Unit, join
@@ -48,17 +48,15 @@ CONTROLLER_MEMORY = 6 << 30
 METADATA_PROGRAM = "/usr/lib/quorate/neutron-ovn-metadata-agent"
 METADATA_CONFIG = "/etc/neutron/neutron_ovn_metadata_agent.ini"
 SHARED = ("service_user", "placement", "glance", "cinder", "oslo_concurrency", "oslo_messaging_notifications")
-"""Sections of nova.conf that are the same on controllers. All others are for programs that use the database, and
-nova-compute warns if it finds an address of one."""
+"""Sections of nova.conf that are as on controllers, with another account. All others are for programs that use the
+database, and nova-compute warns if it finds an address of one."""
 
 
 def blueprint(cluster: Cluster) -> Part:
     """The programs on dedicated compute nodes."""
     hosts = tuple(cluster.dedicated_nodes)
-    shared = (File(openstack.CA, (Secret("tls-ca"),)), File(ovn.CERTIFICATE, (Secret(ovn.SECRET),), mode=0o600))
-    return join(
-        [chassis.blueprint(hosts, cluster), Part(files=dict.fromkeys(hosts, shared)), _programs(hosts, cluster)]
-    )
+    certificates = Part(files={host: relay.client_files(host, cluster) for host in hosts})
+    return join([chassis.blueprint(hosts, cluster), certificates, _programs(hosts, cluster)])
 
 
 def on_controllers(cluster: Cluster) -> Part:
@@ -120,7 +118,7 @@ def _files(host: str, own: tuple[File, ...], cluster: Cluster) -> tuple[File, ..
             restarts=(COMPUTE,),
         ),
         launcher(METADATA_PROGRAM, "patches/launchers/metadata_agent", restarts=(METADATA,)),
-        File(METADATA_CONFIG, openstack.config(metadata_settings(cluster, folder)), mode=0o600, restarts=(METADATA,)),
+        File(METADATA_CONFIG, openstack.config(metadata_settings(host, cluster, folder)), 0o600, (METADATA,)),
         File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT.format(folder=folder),), restarts=(METADATA,)),
     )
 
@@ -139,7 +137,7 @@ def _nova(host: str, cluster: Cluster) -> Part:
 
 def settings(host: str, cluster: Cluster) -> Settings:
     """The sections of nova.conf."""
-    shared, node = compute.settings(cluster), cluster.compute_nodes[host]
+    shared, node = compute.settings(cluster, of_hypervisor=True), cluster.compute_nodes[host]
     reserved = Default(CONTROLLER_MEMORY * cluster.size >> 20) if host in cluster.nodes else ""
     if node.reserved_memory is not None:
         reserved = str(node.reserved_memory >> 20)
@@ -195,10 +193,13 @@ def _processor(model: str | None) -> dict[str, str]:
     return {"cpu_mode": "custom", "cpu_models": model} if model else {}
 
 
-def metadata_settings(cluster: Cluster, folder: str = "neutron") -> Settings:
+def metadata_settings(host: str, cluster: Cluster, folder: str = "neutron") -> Settings:
     """The configuration of the metadata agent."""
     assert cluster.services.network, "the checks of the cluster file require it for compute nodes"
-    databases = network.settings(cluster.services.network, cluster)["ovn"]
+    databases = {
+        **network.settings(cluster.services.network, cluster)["ovn"],
+        "ovn_sb_connection": relay.connection(host, cluster.services.network, cluster),
+    }
     return {
         "DEFAULT": {
             **openstack.LOGGING,

@@ -4,6 +4,7 @@ It has two programs: the API, and one that runs periodic checks and keeps OVN's 
 no agents that connect to Neutron, so there is no RPC server.
 
 ovn            OVN's databases for Neutron
+relay          restricted access to the southbound one, for compute nodes
 chassis        Open vSwitch and OVN's controller, for compute nodes and gateways
 after_restore  makes OVN and Nova agree with Neutron
 """
@@ -15,7 +16,7 @@ from quorate.services import openstack
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration
-from quorate.services.network import after_restore, chassis, ovn
+from quorate.services.network import after_restore, chassis, ovn, relay
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.parts import Part, join
 
@@ -68,7 +69,8 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         accounts=(openstack.account(NAME, "neutron", is_admin=True),),
     )
     gateways = chassis.on_controllers(cluster)
-    return join([ovn.blueprint(network, cluster), gateways, openstack.blueprint(service, network.on, cluster)])
+    databases = (ovn.blueprint(network, cluster), relay.blueprint(network, cluster))
+    return join([*databases, gateways, openstack.blueprint(service, network.on, cluster)])
 
 
 def settings(network: NetworkService, cluster: Cluster) -> Settings:

@@ -22,11 +22,11 @@ from quorate.hosts.idle import wait_until_idle
 from quorate.node.inspection import disks as inspect_disks
 from quorate.node.shared.mariadb import CLIENT
 from quorate.progress import Say
-from quorate.services.blocks import fingerprints
+from quorate.services.blocks import accepted_keys, fingerprints
 from quorate.services.compute import hypervisor
 from quorate.services.identity import ADMIN_SECRET, CREDENTIALS, TOKENS, openid
 from quorate.services.messaging import rabbitmq
-from quorate.services.network import ovn
+from quorate.services.network import ovn, relay
 from quorate.services.openstack import memcached, own_files
 from quorate.steps.data import databases, identity
 from quorate.steps.host.files import DRBD_FOLDER, OWN_FILES
@@ -36,12 +36,14 @@ from quorate.steps.step import ClusterStep, Phase, View
 
 DAEMONS = {each.SETTINGS: each.UNIT for each in (canary, evacuation, health, membership, monitoring, openid, purge)}
 """Quorate's own units, by the file with their settings."""
+DAEMONS |= {relay.SETTINGS: relay.UNIT, ovn.TRUSTED: ovn.RECONNECT}
 PLACES = frozenset(
     {
         *(
             f"/etc/quorate/{folder}/*"
             for folder in ("backup", "bmc", "canary", "evacuation", "files", "health", "messaging", "tls", "uwsgi")
         ),
+        f"{accepted_keys.FOLDER}*",
         f"{fingerprints.FOLDER}*",
         f"{openid.FOLDER}/*",
         "/etc/quorate/firewall.*",
