@@ -12,6 +12,7 @@ offerings  the section of that name: external networks, flavors, images and defa
 
 model       the complete cluster as typed data
 facility    the facility as typed data, with default failure rates and repair times
+limits      the limits for clients as typed data, with their defaults
 findings    findings with position and fix, and suggestions for misspelt names
 graphs      the order and the cycles of dependencies
 units       durations and sizes with their units, `30s` and `2GiB`

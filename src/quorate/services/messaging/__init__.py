@@ -26,6 +26,7 @@ queue's replicas has it on disk. Clients know all brokers, so no address moves.
 `drbd` runs one broker. Its name is always `rabbit@messaging`, so it finds its data on both hosts. Erlang's distribution
 listens on the loopback address only.
 
+accounts           the users of OpenStack's services, and their permissions
 rabbitmq           configuration files, names and ports of a broker
 rabbitmq_settings  own settings of RabbitMQ
 """
@@ -41,7 +42,7 @@ from quorate.services.blocks.replicated_filesystem import clone_id, filesystem_i
 from quorate.services.blocks.slow_nodes import interval, timeout
 from quorate.services.database import mariadb
 from quorate.services.declaration import Declaration
-from quorate.services.messaging import rabbitmq, rabbitmq_settings
+from quorate.services.messaging import accounts, rabbitmq, rabbitmq_settings
 from quorate.services.parts import (
     Listener,
     Order,
@@ -87,16 +88,18 @@ def peers(services: Mapping[str, ServiceDesign]) -> dict[str, str]:
     return {host: f"{address}:{rabbitmq.DISTRIBUTION_PORT}" for host, address in places}
 
 
-def transport(cluster: Cluster) -> tuple[str | Secret, ...]:
-    """The options with which OpenStack services connect to the brokers, for the end of `[DEFAULT]` (oslo.messaging).
+def transport(service: str, cluster: Cluster) -> tuple[str | Secret, ...]:
+    """The options with which a service connects to the brokers, for the end of `[DEFAULT]` (oslo.messaging).
 
     The URL lists every broker. oslo.messaging shuffles the list, and tries the next broker when it loses one.
     """
     messaging = cluster.services.messaging
     assert messaging, "the checks of the cluster file require messaging for this service"
+    account = accounts.of(cluster)[service]
+    login = (f"{account.prefix}-", accounts.Suffix(account.secret), ":", Secret(account.secret))
     url: list[str | Secret] = ["transport_url = rabbit://"]
     for number, (address, port) in enumerate(rabbitmq.brokers(messaging, cluster)):
-        url += [f"{',' if number else ''}{rabbitmq.USER}:", Secret(rabbitmq.SECRET), f"@{address}:{port}"]
+        url += ["," if number else "", *login, f"@{address}:{port}"]
     return (*url, f"/\n{TRANSPORT}")
 
 
@@ -192,8 +195,9 @@ def _listeners(host: str, messaging: Messaging, cluster: Cluster) -> tuple[Liste
     # A single broker runs on the node with its address. On the other host only the port mapper listens.
     follows = client if messaging.vip else ""
     user, mappers = "rabbitmq", {peer: reach, rabbitmq.LOOPBACK: Reach.HOST}
+    clients = Reach.CLOUD if cluster.has_strict_firewall else Reach.CLIENTS
     return (
-        Listener(messaging.port, client, "beam.smp", Reach.CLIENTS, user=user),
+        Listener(messaging.port, client, "beam.smp", clients, user=user),
         Listener(rabbitmq.AMQP_PORT, rabbitmq.LOOPBACK, "beam.smp", Reach.HOST, follows=follows, user=user),
         Listener(rabbitmq.DISTRIBUTION_PORT, peer, "beam.smp", reach, follows=follows, user=user),
         *(Listener(rabbitmq.EPMD_PORT, address, "epmd", each, user="epmd") for address, each in mappers.items()),
