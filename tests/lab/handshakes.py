@@ -8,7 +8,7 @@ import sys
 VENCRYPT = ((12, b"RFB 003.008\n"), (2, b"\x13"), (2, b"\0\2"), (6, b"\0\0\1\4"), (1, b""))
 
 
-def opens(key: str, name: str, address: str, port: int) -> bool:
+def opens(key: str | None, name: str, address: str, port: int) -> bool:
     """A closed port is an error, not a refusal."""
     context = ssl._create_unverified_context(certfile=key)
     with socket.create_connection((address, port), 30) as plain:

@@ -1,10 +1,12 @@
 """What the keys of a compute node open in the reference cloud."""
 
 import json
+import subprocess
 from pathlib import Path
 
 from quorate.cluster.chassis import chassis_id
 from quorate.drill.server.first import HOST
+from quorate.lab.lab import Lab
 from quorate.services.compute import console, migration
 from quorate.services.database import mariadb
 from quorate.services.network import ovn, relay
@@ -41,13 +43,15 @@ def test_no_key_of_a_compute_node_opens_galera_or_ovns_databases(reference: Site
     daemons |= {name: (daemons["ovn relay"][0], port) for name, port in ports.items()}
     folder = reference.on("ctl1", "mktemp", "-d", "-p", "/run").strip()
     copies = {f"{folder}/{number}": key for number, key in enumerate(KEYS)}
+    lab = Lab(reference.state / "lab")
     try:
         for copy, key in copies.items():
-            reference.on("ctl1", "cp", "/dev/stdin", copy, input=reference.on("cmp1", "cat", key))
-        found = opened(reference, "ctl1", [*copies, ovn.CERTIFICATE, mariadb.CERTIFICATE], daemons)
+            write = lab.namespace.argv(*lab.ssh_argv("ctl1", (f"cat > {copy}",)))
+            subprocess.run(write, input=reference.on("cmp1", "cat", key), text=True, check=True, timeout=120)
+        found = opened(reference, "ctl1", [*copies, None, ovn.CERTIFICATE, mariadb.CERTIFICATE], daemons)
     finally:
         reference.on("ctl1", "rm", "-r", folder)
-    assert found == [["ovn relay"], [], [], [], ["ovn relay", *ports], ["galera"]]
+    assert found == [["ovn relay"], [], [], [], [], ["ovn relay", *ports], ["galera"]]
 
 
 def test_a_compute_node_changes_neither_flows_nor_another_chassis(reference: Site) -> None:
