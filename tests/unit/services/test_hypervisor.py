@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from quorate.cluster.chassis import chassis_id
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import secret_names, work_out
@@ -27,7 +28,7 @@ services:
 """
 
 
-WITHOUT = load((FILE % "").replace("compute-nodes: [cmp1, cmp2]\n", "").encode(), "cloud.yaml")
+WITHOUT = load((FILE % "").replace(", cmp2", "").encode(), "cloud.yaml")
 
 
 def cluster(settings: str = "") -> Cluster:
@@ -50,15 +51,15 @@ def command(unit: str) -> str:
     return str(found)
 
 
-def test_compute_nodes_change_only_the_firewall_and_the_monitor_of_controllers(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_second_node_changes_only_the_firewall_and_the_monitor_of_controllers(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(import_module("quorate.design.health"), "_of_controllers", lambda *_: {})
     monkeypatch.setattr(import_module("quorate.design.firewall"), "_allowed", lambda _listener, _cluster: ())
     with_them, without = work_out(cluster()), work_out(WITHOUT)
     assert list(with_them.compute_hosts) == ["cmp1", "cmp2"]
-    assert replace(with_them, compute_hosts={}) == without
-    new = ["console", "hypervisor-cmp1", "hypervisor-cmp2", "ssh-host", "ssh-host.pub", "ssh-client", "ssh-client.pub"]
-    new += ["health-key@cmp1", "health-key@cmp2"]
-    assert {*secret_names(cluster())} ^ {*secret_names(WITHOUT)} == {f"internal-{name}" for name in new}
+    assert replace(with_them, compute_hosts={}) == replace(without, compute_hosts={})
+    new = [f"chassis-{chassis_id('cmp2', 'cloud')}", "libvirt-hypervisor-cmp2", "qemu-hypervisor-cmp2"]
+    added = {name.removeprefix("other-") for name in {*secret_names(cluster())} ^ {*secret_names(WITHOUT)}}
+    assert added == {f"internal-{name}" for name in (*new, "health-key@cmp2")}
 
 
 def test_only_root_and_its_program_can_read_a_secret() -> None:
