@@ -13,6 +13,7 @@ from typing import Any
 from pydantic import BaseModel, ConfigDict, Field
 
 from quorate.cluster.facility import Facility, Need, Waiver
+from quorate.cluster.limits import Limits
 from quorate.cluster.offerings.model import Offerings
 
 SINGLE_THREADED_PROCESSES = 8
@@ -227,6 +228,8 @@ class Messaging(Model):
     port: int
     settings: dict[str, Any] = {}
     """Keys of rabbitmq.conf, as written."""
+    clients: tuple[IPv4Network, ...] = ()
+    """Sources outside the cloud that a strict firewall admits."""
 
 
 class Store(Model):
@@ -487,8 +490,16 @@ class Cluster(Model):
     """Of the exporter for Prometheus. None: there is none."""
     purge_after: timedelta | None = None
     """The age at which deleted rows are removed. None: never."""
+    firewall: str | None = None
+    """`strict` or `basic`. None: `basic`, and the site hasn't chosen."""
+    limits: Limits = Limits()
     size: int = 1
     """The factor for the processes of APIs. It isn't in the file: `plan` and `apply` measure it on the controllers."""
+
+    @property
+    def has_strict_firewall(self) -> bool:
+        """Whether it also closes the brokers, and the ports of compute nodes."""
+        return self.firewall == "strict"
 
     @property
     def ceph_uses(self) -> tuple[str, ...]:

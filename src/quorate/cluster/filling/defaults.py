@@ -41,6 +41,7 @@ from quorate.cluster.keys.schema import (
     WrittenOrchestration,
 )
 from quorate.cluster.keys.schema_facility import WrittenWaiver
+from quorate.cluster.limits import Limits
 from quorate.cluster.model import (
     CEPH,
     LARGEST_SIZE,
@@ -137,7 +138,8 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         name=name,
         nodes=controllers,
         networks=networks,
-        **worked.given((), written, "region", "ssh_user", "metrics_port", "purge_after"),
+        **worked.given((), written, "region", "ssh_user", "metrics_port", "purge_after", "firewall"),
+        limits=Limits(**worked.given(("limits",), written.limits, *written.limits.keys())),
         token=worked.choose(("token",), written.token, TOKEN, "longer than a busy node stalls"),
         disk_timeout=_disk_timeout(worked, written.disk_timeout, objectives.values()),
         services=services,
@@ -291,10 +293,11 @@ def _messaging(
     replicated_by = worked.choose((*path, "replicated_by"), written.replicated_by, "quorum", "needs no shared volume")
     port = worked.choose((*path, "port"), written.port, 5671, "AMQP's own port with TLS")
     settings = work_out_settings(worked, (*path, "settings"), written.settings)
+    given = worked.given(path, written, "clients")
     if replicated_by == "quorum":
         why = "the first three nodes; a majority stores every message"
         on = worked.choose((*path, "on"), written.on, tuple(nodes[:BROKERS]), why)
-        return Messaging(engine=engine, replicated_by=replicated_by, on=on, port=port, settings=settings)
+        return Messaging(engine=engine, replicated_by=replicated_by, on=on, port=port, settings=settings, **given)
     return Messaging(
         engine=engine,
         replicated_by=replicated_by,
@@ -303,6 +306,7 @@ def _messaging(
         vip=_vip(worked, path, written.vip, MESSAGING_VIP, networks),
         port=port,
         settings=settings,
+        **given,
     )
 
 

@@ -15,7 +15,7 @@ from quorate.cluster import units
 from quorate.cluster.keys.schema import WrittenCluster
 from quorate.cluster.keys.schema_base import Written
 from quorate.cluster.keys.schema_facility import WrittenPdu
-from quorate.cluster.keys.values import Choice, Memory, Size
+from quorate.cluster.keys.values import BodySize, Choice, Memory, Size
 from quorate.cluster.model import Vlans
 from quorate.cluster.text.short_forms import HOSTS
 
@@ -33,7 +33,7 @@ _PLAIN: dict[object, Schema] = {
     **{each: {"type": ["string", "integer"]} for each in (str, Vlans)},
     **{each: {"type": "string"} for each in (IPv4Address, IPv4Network)},
 }
-_SIZES = [get_args(each)[1] for each in (Size, Memory)]
+_SIZES = [get_args(each)[1] for each in (Size, Memory, BodySize)]
 _SHORT_FORMS = ("array", "string")
 
 

@@ -130,6 +130,7 @@ class WrittenMessaging(Written):
     size: values.Size = None
     vip: values.Address = None
     port: values.Port = None
+    clients: values.Sources = None
     settings: Options = None
 
 
@@ -282,6 +283,17 @@ class WrittenObjective(Written):
     per_year: values.Duration = None
 
 
+class WrittenLimits(Written):
+    """What clients outside the cloud may take of the APIs."""
+
+    connections: values.Connections = None
+    connections_per_source: values.Connections = None
+    logins_per_minute: values.Logins = None
+    failed_logins_per_minute: values.Logins = None
+    body_size: values.BodySize = None
+    exempt: values.Sources = None
+
+
 class WrittenCluster(Written):
     """The whole file. Its short forms have been expanded before (`short_forms`, `ranges`)."""
 
@@ -293,6 +305,8 @@ class WrittenCluster(Written):
     ssh_user: values.Login = None
     metrics_port: values.Port = None
     purge_after: values.Days = None
+    firewall: Annotated[str | None, BeforeValidator(word("strict", "basic"))] = None
+    limits: WrittenLimits = WrittenLimits()
     networks: Annotated[dict[str, WrittenNetwork], Field(max_length=MOST_NETWORKS)] | None = None
     token: values.Token = None
     disk_timeout: values.DiskTimeout = None
@@ -325,6 +339,7 @@ SHAPE: dict[tuple[str, ...], type[Written]] = {
     ("services", "identity", "openid"): WrittenOpenId,
     ("services", "network", "provider_networks", "NETWORK"): WrittenProviderNetwork,
     **offering_keys.SHAPE,
+    ("limits",): WrittenLimits,
     ("canary",): WrittenCanary,
     ("objectives", "SERVICE"): WrittenObjective,
     ("facility",): WrittenFacility,

@@ -125,6 +125,16 @@ def _destination(value: object) -> IPv4Network:
         raise wrong("bad-network", what, "For example `10.9.0.80` or `10.9.0.0/24`.") from None
 
 
+def _source(value: object) -> IPv4Network:
+    """An address or a network of clients."""
+    written = text(value, "192.0.2.0/24")
+    try:
+        return IPv4Network(written)
+    except ValueError:
+        what = f"{quoted(written)} is neither an IPv4 address nor a network"
+        raise wrong("bad-network", what, "For example `192.0.2.7` or `192.0.2.0/24`.") from None
+
+
 def _time(value: object, example: str) -> timedelta:
     """A duration, which may be zero."""
     written = text(value, example) if not isinstance(value, int) or isinstance(value, bool) else str(value)
@@ -170,6 +180,12 @@ def _size(value: object) -> int:
         raise wrong("bad-size", f"{quoted(written)} is too small for a volume", "Write at least `512MiB`.")
     if size > 1 << 50:
         raise wrong("bad-size", f"{quoted(written)} is more than DRBD can replicate", "Write at most `1024TiB`.")
+    return size
+
+
+def _body_size(value: object) -> int:
+    if not 0 < (size := _bytes(value)) <= 1 << 40:
+        raise wrong("bad-size", f"{quoted(str(value))} can't be the limit of a body", "Write `1MiB` to `1TiB`.")
     return size
 
 
@@ -355,6 +371,9 @@ def word(*words: str) -> Choice:
 
 
 _count = _between(1, math.inf, "bad-setting", "{} is too few", "Write 1 or more.")
+_connections = _between(1, 15_000, "bad-setting", "{} can't be a limit of connections", "Write 1 to 15000.")
+"""Each takes two open files, and systemd permits 524,288 for those of all services."""
+_logins = _between(1, 1_000_000, "bad-setting", "{} can't be a limit of logins", "Write 1 to 1000000.")
 _port = _between(1024, 65535, "bad-port", "a service without root privileges can't use port {}", "Write 1024 to 65535.")
 _lost_writes = _between(
     0, math.inf, "impossible-objective", "the number of lost writes can't be negative", "Write `0` or more."
@@ -384,6 +403,10 @@ _endpoint = matching(
 Address = Annotated[IPv4Address | None, BeforeValidator(address)]
 Addresses = Annotated[tuple[IPv4Address, ...] | None, BeforeValidator(_several(address))]
 Subnets = Annotated[tuple[IPv4Network, ...] | None, BeforeValidator(_several(_network))]
+Sources = Annotated[tuple[IPv4Network, ...] | None, BeforeValidator(_several(_source))]
+Connections = Annotated[int | None, BeforeValidator(_connections)]
+Logins = Annotated[int | None, BeforeValidator(_logins)]
+BodySize = Annotated[int | None, BeforeValidator(_body_size)]
 Fqdn = Annotated[str | None, BeforeValidator(_fqdn)]
 Memory = Annotated[int | None, BeforeValidator(_bytes)]
 Zone = Annotated[str | None, BeforeValidator(_identifier("an availability zone", "north"))]

@@ -50,7 +50,7 @@ def spell(cluster: Cluster) -> dict[str, Any]:
     }
     return {
         "cluster": cluster.name,
-        **cluster.model_dump(include={"region", "ssh_user", "metrics_port"}, exclude_defaults=True),
+        **cluster.model_dump(include={"region", "ssh_user", "metrics_port", "firewall"}, exclude_defaults=True),
         **({"purge_after": units.write_duration(cluster.purge_after)} if cluster.purge_after else {}),
         "nodes": {name: _node(node) for name, node in cluster.nodes.items()},
         **({"compute-nodes": compute_nodes} if compute_nodes else {}),
@@ -59,6 +59,7 @@ def spell(cluster: Cluster) -> dict[str, Any]:
         "disk_timeout": units.write_duration(cluster.disk_timeout),
         **({"ceph": cluster.ceph.model_dump(mode="json", exclude_defaults=True)} if cluster.ceph else {}),
         "services": _services(cluster.services),
+        **({"limits": limits} if (limits := cluster.limits.spell()) else {}),
         **({"canary": _canary(cluster.canary)} if cluster.canary else {}),
         **({"offerings": offerings} if (offerings := spell_offerings(cluster.offerings)) else {}),
         "objectives": {name: _objective(objective) for name, objective in cluster.objectives.items()},
@@ -198,6 +199,8 @@ def _service(service: Database | Messaging | Api) -> dict[str, Any]:
         spelled |= {"vip": str(service.vip.ip)} if service.vip else {}
     if isinstance(service, Database | Messaging):
         spelled |= {"port": service.port}
+    if isinstance(service, Messaging) and service.clients:
+        spelled |= {"clients": [*map(str, service.clients)]}
     if isinstance(service, Database) and service.backup:
         written = service.backup.model_dump()
         written |= {key: units.write_duration(written[key]) for key in ("every", "keep") if written[key]}
