@@ -32,7 +32,7 @@ def part(value):
 def test_python_reads_the_same_value(value, expected):
     [file] = (each for each in part(value).files["n1"] if each.path == dashboard.SETTINGS)
     text = "".join(each if isinstance(each, str) else each.spell(b"it's").decode() for each in file.content)
-    assert ast.literal_eval(text.partition("\nOWN = ")[2]) == expected
+    assert ast.literal_eval(text.partition("\nOWN = ")[2].splitlines()[0]) == expected
 
 
 def test_a_nested_password_gets_a_warning():

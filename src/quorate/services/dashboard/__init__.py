@@ -18,7 +18,7 @@ from typing import Any
 from quorate.cluster.findings import Path, Problem, Severity, quoted
 from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
-from quorate.services.blocks import accepted_keys
+from quorate.services.blocks import accepted_keys, node_programs
 from quorate.services.blocks.own_settings import SECRET, refusal, secret_in_file
 from quorate.services.dashboard import needs
 from quorate.services.declaration import Declaration
@@ -36,6 +36,13 @@ STATIC = "/var/lib/openstack-dashboard/static"
 MANAGE = "/usr/share/openstack-dashboard/manage.py"
 REVISIONS = "/usr/lib/python3/dist-packages/django/contrib/sessions/migrations"
 KEY = "dashboard-key"
+UPLOADS = "quorate_uploads"
+"""The module with the code of `quorate.node.patches.dashboard_uploads`."""
+WITH_UPLOADS = f"""\
+from openstack_dashboard.settings import MIDDLEWARE as _usual
+MIDDLEWARE = [*globals().get("MIDDLEWARE", _usual), "{UPLOADS}.middleware"]
+"""
+"""The end of the settings, after the site's own list."""
 
 
 FIXED = {
@@ -78,6 +85,7 @@ def blueprint(dashboard: Api, cluster: Cluster) -> Part:
         alive=(200, 302),
         healthy=(200, 302),
         uwsgi=(
+            f"pythonpath = {node_programs.FOLDER}",
             f"static-map = /static={STATIC}",
             f"static-safe = {STATIC}",
             # Deletes expired sessions, every night.
@@ -89,13 +97,19 @@ def blueprint(dashboard: Api, cluster: Cluster) -> Part:
     text = settings(cluster)
     own, problems = _own(dashboard.settings, "".join(piece for piece in text if isinstance(piece, str)))
     file = File(SETTINGS, (*text, *own), 0o640, (program.unit,), group="horizon")
+    file = needs.completed(file, dashboard.settings, problems, cluster)
+    uploads = node_programs.launcher(f"{node_programs.FOLDER}/{UPLOADS}.py", "patches/dashboard_uploads", file.restarts)
     service = Service(
         name=NAME,
         project="horizon",
         config=SETTINGS,
         settings={},
         programs=(program,),
-        files=(accepted_keys.file(KEY, "horizon"), needs.completed(file, dashboard.settings, problems, cluster),),
+        files=(
+            accepted_keys.file(KEY, "horizon"),
+            uploads,
+            replace(file, content=(*file.content, WITH_UPLOADS)),
+        ),
         packages=("python3-mysqldb",),
         databases=(),
         schemas=(Schema("horizon", KEY, dashboard.on, (MANAGE, "migrate", "sessions"), "horizon", (REVISIONS,)),),
