@@ -1,6 +1,7 @@
 # The reference cloud: three controllers with Galera, two compute nodes, and all images and disks in Ceph.
 # `make cloud` builds it in containers, with a small Ceph at the addresses of the monitors.
 cluster: cloud
+firewall: strict # only the cloud's hosts reach the brokers and the compute nodes
 nodes: [ctl1, ctl2, ctl3]
 compute-nodes: [cmp1, cmp2]
 # In the lab, the nodes share the processors of this machine, and a busy one may be silent for longer than a second.

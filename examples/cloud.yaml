@@ -1,5 +1,6 @@
 # A whole cloud: servers on two compute nodes, with networks and volumes. `quorate demo` creates the first server.
 cluster: cloud
+firewall: strict # only the cloud's hosts reach the brokers and the compute nodes
 nodes: [ctl1, ctl2, ctl3]
 compute-nodes: [cmp1, cmp2]
 # In the lab, the nodes share the processors of this machine, and a busy one may be silent for longer than a second.

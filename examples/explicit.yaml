@@ -1,5 +1,6 @@
 # The cluster of lab.yaml with every default spelled out. docs/cluster-file.md explains each key.
 cluster: lab
+firewall: strict # only the cloud's hosts reach the brokers
 
 objectives:
   default: {downtime: 30s, lost_writes: 0}

@@ -1,5 +1,6 @@
 # The core of an OpenStack control plane, with Placement and the dashboard.
 cluster: openstack
+firewall: strict # only the cloud's hosts reach the brokers
 nodes: [ctl1, ctl2, ctl3]
 services:
   database:

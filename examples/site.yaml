@@ -1,6 +1,7 @@
 # A site with three controllers and 30 compute nodes in two rooms, beside a Ceph cluster.
 # `quorate lab up --as examples/site.yaml` starts its twin, with one compute node of each group.
 cluster: atlas
+firewall: strict # only the cloud's hosts reach the brokers and the compute nodes
 region: eu-north
 ssh_user: deploy # with sudo
 token: 5s # for the twin, whose nodes share the processors of one machine

@@ -1,6 +1,7 @@
 # A whole cloud on three machines, beside a Ceph cluster. Each is a controller, a compute node and a gateway.
 # `quorate demo --file examples/three-machines.yaml` builds it in containers.
 cluster: three
+firewall: strict # only the cloud's hosts reach the brokers and the compute nodes
 nodes: [node1, node2, node3]
 compute-nodes: [node1, node2, node3]
 token: 5s # for the lab, whose nodes share the processors of one machine

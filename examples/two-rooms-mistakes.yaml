@@ -56,6 +56,8 @@ nodes: # nearly every link is a bond over two cards and two switches
       public:     {address: 203.0.113.13, nic: [ens1f2, ens2f2], via: [sw-s1]} # 5. nobody hears anybody, and nothing moves
     bmc: {ipmi: 10.29.0.13, via: [sw-n1], power: [w1-a, w1-b]}
 
+firewall: strict
+
 services:
   database: {on: [ctl1, ctl2], size: 50GiB, vip: 10.20.0.20, backup: {to: /srv/backup}}
   messaging:

@@ -6,6 +6,8 @@ corosync   corosync.conf
 fencing    the fence devices of each node
 precedence which service moves first when a node fails or stops
 firewall   closes the cluster's ports to other hosts
+server_ports
+           those of hosts with servers
 membership the program that acts when a node is lost
 evacuation the recovery of servers from dead compute nodes
 health     the monitor of each host's stores, tunnels and uplinks

@@ -70,6 +70,7 @@ class Proposal:
             *self._logins(),
             f"cluster: {_word(self._cluster)}",
             *([f"ssh_user: {_word(self._user)}"] if self._user != Endpoint.user else []),
+            "firewall: strict  # only the cloud's hosts reach the brokers and the compute nodes",
             *self._network_lines(front),
             "nodes:",
             *(line for name in self._controllers for line in self._host(name)),

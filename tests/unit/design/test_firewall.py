@@ -12,7 +12,7 @@ from tests.programs import need
 from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
-from quorate.design.firewall import RULES, filters, rules
+from quorate.design.firewall import RULES, filters, hints, rules
 from quorate.node.units.firewall import BLOCK
 from quorate.services.parts import Listener, Reach
 
@@ -86,7 +86,8 @@ sh("ip", "link", "add", "c0", "type", "veth", "peer", "name", "c1", "netns", str
 sh("ip", "link", "set", "lo", "up")
 for address in addresses: sh("ip", "address", "add", address + "/16", "dev", "c0")
 sh("ip", "link", "set", "c0", "up"); sh("ip", "route", "replace", "10.0.0.0/8", "dev", "c0")
-for _ in range(2): assert firewall.main() == 0  # the second time replaces the first
+firewall.VISITOR = sys.argv[1] + ".visitor"
+for words in (*sys.argv[5:], "", ""): assert firewall.main(*words.split()) == 0  # each load replaces the last one
 listening = [socket.create_server(("0.0.0.0", port)) for port in {port for _, port in ports}]
 for address, port in ports: socket.create_connection((address, port), 1).close()  # from the host itself
 os.write(ours[1], b"x"); assert os.waitpid(child, 0)[1] == 0
@@ -94,12 +95,12 @@ print(sh("nft", "list", "tables", capture_output=True, text=True).stdout)
 """
 
 
-def admitted(text: str, sources: list[str], ports: list[tuple[str, int]], folder: Path) -> dict[str, set]:
-    """By source: the ports to which it can connect with these rules."""
+def admitted(text: str, sources: list[str], ports: list[tuple[str, int]], folder: Path, *commands: str) -> dict:
+    """By source: the ports to which it can connect with these rules, after these commands to the node's program."""
     (folder / "rules").write_text(text)
     (folder / "trial.py").write_text(TRIAL)
     given = ([NODE, "10.20.0.21"], sources, ports)
-    result = in_a_namespace(sys.executable, folder / "trial.py", folder / "rules", *map(json.dumps, given))
+    result = in_a_namespace(sys.executable, folder / "trial.py", folder / "rules", *map(json.dumps, given), *commands)
     if "Operation not supported" in result.stderr or "Unknown device type" in result.stderr:
         pytest.skip("this machine's kernel has no veth devices")
     assert result.returncode == 0, result.stderr
@@ -124,6 +125,55 @@ def test_metadata_is_closed_to_clients_if_the_compute_nodes_are_known(is_listed:
     hypervisor = "10.20.0.101"
     came_in = admitted(rules(cloud, metadata), [hypervisor, OUTSIDER, ROUTED], [("10.20.0.21", 8775)], tmp_path)
     assert [source for source in came_in if came_in[source]] == [hypervisor, *(() if is_listed else (OUTSIDER,))]
+
+
+CLOUD = """
+cluster: lab
+nodes: [ctl1, ctl2, ctl3]
+compute-nodes: {ctl1: , cmp1: , cmp2: {links: {management: {address: 10.99.0.1}}}}
+networks: {management: {subnets: [10.99.0.0/24]}, storage: }
+services: {database: , messaging: {clients: 10.20.0.80/28}, identity: , image: , placement: , compute: , network: }
+"""
+STRICT, LISTED = "firewall: strict", "10.20.0.81"
+
+
+def rules_of(host: str, key: str) -> str:
+    files = work_out(load((CLOUD + key).encode(), "")).all_hosts[host].files
+    return next(file.content[0] for file in files if file.path == RULES)
+
+
+@pytest.mark.parametrize("host", ["ctl1", "cmp1"])
+def test_a_strict_firewall_closes_the_ports_of_servers(host: str, tmp_path: Path) -> None:
+    ssh, moves, consoles = ({(NODE, port) for port in each} for each in ([22], [8022, 16514, 49152], [5900, 6999]))
+    ports = ssh | moves | consoles
+    came_in = admitted(rules_of(host, STRICT), [OTHER, ROUTED, OUTSIDER], list(ports), tmp_path)
+    assert came_in == {OTHER: ports, ROUTED: ssh | moves, OUTSIDER: ssh}
+
+
+def test_the_ranges_of_qemu_spare_other_services_and_outgoing_connections() -> None:
+    assert "49152-49215 } tcp flags & (syn | ack) == syn counter drop" in (text := rules_of("ctl1", STRICT))
+    assert "5900-6079, 6081-6640, 6645-6999" in text
+
+
+def test_a_strict_firewall_closes_the_brokers(tmp_path: Path) -> None:
+    came_in = admitted(rules_of("ctl1", STRICT), [OTHER, ROUTED, LISTED, OUTSIDER], [(NODE, 5671)], tmp_path)
+    assert [source for source in came_in if came_in[source]] == [OTHER, ROUTED, LISTED]
+
+
+@pytest.mark.parametrize(("seconds", "then", "ports"), [(600, "", {5671}), (600, "dismiss", set()), (0, "", set())])
+def test_a_drill_reaches_the_brokers_for_a_time(seconds: int, then: str, ports: set, tmp_path: Path) -> None:
+    commands, places = (f"admit {OUTSIDER} 5671 {seconds}", then), [(NODE, 5671), (NODE, 25672)]
+    came_in = admitted(rules_of("ctl1", STRICT), [OUTSIDER, "10.20.0.78"], places, tmp_path, *commands)
+    assert came_in == {OUTSIDER: {(NODE, port) for port in ports}, "10.20.0.78": set()}
+
+
+@pytest.mark.parametrize("key", ["", "firewall: basic"])
+def test_an_existing_cluster_keeps_its_other_clients(key: str) -> None:
+    cloud = load((CLOUD + key).encode(), "")
+    assert "drop" not in rules_of("cmp1", key)
+    assert not {"5671", "16514"} & {*rules_of("ctl1", key).replace(",", "").split()}
+    assert "nftables" not in work_out(cloud).compute_hosts["cmp1"].packages
+    assert any(hints(cloud)) is (not key)
 
 
 # Runs as root in an empty network namespace, with servers and clients of several users.

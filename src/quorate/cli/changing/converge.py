@@ -12,6 +12,7 @@ from quorate.cli.changing import plan_output
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cloud import applying
+from quorate.design import firewall
 from quorate.site import DEFAULT_FILE, Site
 
 HAS_CHANGES = 3
@@ -31,7 +32,7 @@ def plan(
     site.enter().warn()
     found = asyncio.run(applying.preview(site))
     plan_output.show(site.design, found.prospects, output)
-    terminal.warn(*found.warnings)
+    terminal.warn(*found.warnings, *firewall.hints(site.cluster))
     if detailed_exitcode:
         raise typer.Exit(1 if found.would_fail else HAS_CHANGES if found.prospects else 0)
 
@@ -74,5 +75,5 @@ def apply(
         terminal.out(f"Ready{unready and f', except for {unready}'}. {changes}")
         for sentence in outcome.maintenance:
             terminal.out(f"  {sentence}")
-        terminal.warn(*outcome.notices, *applying.failures(outcome.compute_failures))
+        terminal.warn(*outcome.notices, *applying.failures(outcome.compute_failures), *firewall.hints(site.cluster))
     raise typer.Exit(0 if ready else 1)

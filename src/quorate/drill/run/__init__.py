@@ -3,6 +3,7 @@
 ordering      the options of a drill, and the drill for a site
 runner        the sequence of a drill, from its preparation to its verdict
 preparation   everything before the fault: checks, target, predictions, probes
+broker_access lets the messaging probe through a strict firewall
 breaking      the fault and the recovery from it, under load
 lasting       observing the cluster while a fault lasts, to compare it with the prediction
 guard         guardrails of a real cluster: conditions for a fault, and reasons to end a drill early

@@ -22,7 +22,7 @@ from quorate.drill.faults import Tools, targets
 from quorate.drill.judgement import addresses, durability, replicas
 from quorate.drill.judgement.verdict import Verdict
 from quorate.drill.report.model import Result
-from quorate.drill.run import diagnostics
+from quorate.drill.run import broker_access, diagnostics
 from quorate.drill.run.breaking import Measurement, break_under_load
 from quorate.drill.run.judging import judge
 from quorate.drill.run.preparation import PreparedDrill, parse_target, prepare
@@ -64,7 +64,10 @@ async def run(drill: Drill, progress: Progress) -> Verdict:
     prepared = await prepare(drill, progress)
     try:
         with _stopped_with_report(drill, prepared.folder):
-            async with _accounts(prepared.probes, drill.tools, progress):
+            async with (
+                broker_access.opened(drill, prepared.probes, progress),
+                _accounts(prepared.probes, drill.tools, progress),
+            ):
                 verdict = await _measure_and_judge(prepared, progress)
     except Interrupted:
         raise

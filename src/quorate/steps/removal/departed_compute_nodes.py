@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from quorate.design import firewall
 from quorate.design.model import Design
 from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts
@@ -194,7 +195,8 @@ async def _disable(host: Host, units: tuple[str, ...]) -> None:
 
 async def _clean(host: Host, say: Say) -> None:
     """Stops the programs for good, and removes the files. The chassis' ID is last, as it shows whose the host is."""
-    await host.run("systemctl", "disable", "--now", watchdog.UNIT, check=False)  # an earlier release had none
+    for unit in (watchdog.UNIT, firewall.UNIT):
+        await host.run("systemctl", "disable", "--now", unit, check=False)  # an earlier release had none
     await _disable(host, hypervisor.OWN_UNITS)
     found = await host.python(PROGRAM, Request(own=leftovers.PLACES).as_json())
     await leftovers.remove(host, sorted(found["own"]), say)
