@@ -29,6 +29,7 @@ PACKAGES = {
     "corosync": "corosync",
     "crm_simulate": "pacemaker-cli-utils",
     "crm_verify": "pacemaker-cli-utils",
+    "curl": "curl",
     "drbdadm": "drbd-utils",
     "fuser": "psmisc",
     "ganesha.nfsd": "nfs-ganesha-vfs",

@@ -14,7 +14,7 @@ from quorate.lab import names, switch
 from quorate.lab.command import run
 from quorate.lab.spec import LAB_NETWORK, TUNNELS, TUNNELS_NETWORK, LabSpec, LinkSpec, NetworkSpec, Nodes
 
-HAPROXY_FILES = 32768
+HAPROXY_FILES = 65536
 """Open files that are enough for the HAProxy of a whole cloud."""
 
 

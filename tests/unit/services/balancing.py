@@ -91,6 +91,8 @@ class Server:
 
 NETWORK = "127.0.0.2"
 """Stands for the host's address in the cluster's network."""
+OWN = "127.0.0.3"
+"""A source that counts as one of the cloud's hosts."""
 
 
 def with_scripts_of_checkout(configuration: str) -> str:
@@ -114,10 +116,11 @@ class Balancer:
         folder: Path,
         cluster: Cluster,
         servers: Sequence[HasAddress],
-        max_requests: int | None = None,
+        max_requests: int = 30,
         plain: tuple[Server, ...] = (),
         certificate: str = "identity",
         hold: int = 0,
+        name: str = "identity",
     ) -> None:
         authority = Authority(folder / "tls", {"front": Names((IPv4Address("127.0.0.1"),))}, datetime.now(UTC))
         authority.settle()
@@ -125,7 +128,7 @@ class Balancer:
         self._trust = ssl.create_default_context(cafile=str(authority.ca))
         self.port, self._statistics = free_port(), free_port()
         addresses = {f"s{number}": server.address for number, server in enumerate(servers)}
-        balanced = Backend("identity", self.port, addresses, certificate, "/healthcheck", max_requests=max_requests)
+        balanced = Backend(name, self.port, addresses, certificate, "/healthcheck", max_requests=max_requests)
         text = front.configuration("ctl1", cluster, (dataclasses.replace(balanced, moves=bool(hold)),))
         text = with_scripts_of_checkout(text).replace("lua.hold 45 ", f"lua.hold {hold} ")
         text = re.sub(r"(?m)^    (log /dev/log|chroot|user|group) .*\n", "", text)
@@ -137,6 +140,7 @@ class Balancer:
         text = text.replace(front.INTERNAL_CA, str(self.trusted))
         text = text.replace(f"10.20.0.11:{front.STATISTICS_PORT}", f"{NETWORK}:{self._statistics}")
         text = text.replace(f"127.0.0.1:{front.STATISTICS_PORT}", f"127.0.0.1:{self._statistics}")
+        text = text.replace(f"{cluster.front.ip}/32", OWN)
         text = text.replace(str(cluster.front.ip), "127.0.0.1")
         (folder / "haproxy.cfg").write_text(text)
         self._process = subprocess.Popen(["haproxy", "-db", "-f", folder / "haproxy.cfg"], stderr=subprocess.DEVNULL)
@@ -156,13 +160,13 @@ class Balancer:
         (line,) = (line for line in self.statistics("/;csv").decode().splitlines() if f"identity,{server}," in line)
         return line.split(",")[17]
 
-    def connect(self) -> ssl.SSLSocket:
+    def connect(self, source: str = "127.0.0.1") -> ssl.SSLSocket:
         """A client's connection."""
-        plain = socket.create_connection(("127.0.0.1", self.port), 30)
+        plain = socket.create_connection(("127.0.0.1", self.port), 30, (source, 0))
         return self._trust.wrap_socket(plain, server_hostname="127.0.0.1")
 
-    def ask(self, method: str = "GET", headers: str = "") -> bytes:
+    def ask(self, method: str = "GET", headers: str = "", source: str = "127.0.0.1") -> bytes:
         """What a client gets that verifies the certificate."""
-        with self.connect() as connection:
+        with self.connect(source) as connection:
             connection.sendall(f"{method} /v3 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n{headers}\r\n".encode())
             return b"".join(iter(lambda: connection.recv(65536), b""))

@@ -26,7 +26,7 @@ from quorate.services.front import plain_servers
 from quorate.services.openstack import memcached
 from quorate.services.parts import Backend, Clone, Order, Reach
 
-from .balancing import NETWORK, Balancer, Server, with_scripts_of_checkout
+from .balancing import NETWORK, OWN, Balancer, Server, with_scripts_of_checkout
 
 pytestmark = pytest.mark.usefixtures("certificates")
 needs_haproxy = pytest.mark.needs("haproxy")
@@ -211,7 +211,7 @@ def test_a_busy_server_passes_its_checks_and_its_clients_wait(cluster: Cluster, 
     server.may_answer.clear()
     with contextlib.closing(Balancer(tmp_path, cluster, [server], max_requests=3)) as balancer:
         answers: list[bytes] = []
-        clients = [threading.Thread(target=lambda: answers.append(balancer.ask())) for _ in range(6)]
+        clients = [threading.Thread(target=lambda: answers.append(balancer.ask(source=OWN))) for _ in range(6)]
         for client in clients:
             client.start()
         await_that(lambda: len(server.requests) == 3)
@@ -234,7 +234,7 @@ def test_many_slow_clients_do_not_block_the_health_check(
     with contextlib.closing(Balancer(tmp_path, cluster, servers)) as balancer, contextlib.ExitStack() as clients:
         (most,) = re.findall(r"(?m)^global\n(?:.+\n)*?    maxconn (\d+)$", (tmp_path / "haproxy.cfg").read_text())
         for _ in range(int(most)):
-            clients.enter_context(socket.create_connection(("127.0.0.1", balancer.port), 10))
+            clients.enter_context(socket.create_connection(("127.0.0.1", balancer.port), 10, (OWN, 0)))
 
         def taken() -> int:
             found = re.search(rb"(?m)^haproxy_process_current_connections (\d+)$", balancer.statistics("/metrics"))

@@ -32,6 +32,7 @@ The algorithm is `leastconn`. Requests take from milliseconds (a token) to minut
 connections, so it gets fewer new ones even before its checks fail. There is no stickiness, because every server can
 answer every request.
 
+limits         what one client may take
 plain_servers  API servers that HAProxy still reaches without TLS
 """
 
@@ -46,6 +47,7 @@ from quorate.services.blocks.before_stop import before_stop
 from quorate.services.blocks.floating_address import floating_address
 from quorate.services.blocks.links import avoid_dead_link, network_of
 from quorate.services.blocks.slow_nodes import interval, request_limit, stretched, timeout
+from quorate.services.front import limits
 from quorate.services.parts import (
     Backend,
     Clone,
@@ -158,6 +160,7 @@ def _files(host: str, cluster: Cluster, backends: tuple[Backend, ...], sections:
     for_http = (
         File(CERTIFICATE, (Secret("tls-front"),), mode=0o600, restarts=(UNIT,)),
         File(INTERNAL_CA, (Secret("internal-ca"),), restarts=(UNIT,)),
+        File(limits.ADMIT, (node.source("units/admit_requests.lua"),), restarts=(UNIT,)),
         File(END, (node.source("units/end_requests.lua"),), restarts=(UNIT,)),
     )
     public = File(PUBLIC_CERTIFICATE, (Secret("tls-public_api"),), mode=0o600, restarts=(UNIT,))
@@ -204,16 +207,15 @@ def configuration(host: str, cluster: Cluster, backends: tuple[Backend, ...], se
 
     `sections` come last. Each has a `maxconn` of its own.
     """
-    services = "".join(_frontend(each, backends, cluster) + _backend(each, cluster) for each in backends)
+    services = "".join(_frontend(each, backends, cluster) + _backend(each, backends, cluster) for each in backends)
     services += "".join((OTHER_PROTOCOLS, *sections)) if sections else ""
     most = sum(map(int, re.findall(r"^ +maxconn (\d+)$", services, re.MULTILINE))) + RESERVED_CONNECTIONS
     scripts = f"    setenv QUORATE_CONNECT {_connect_timeout(cluster)}\n    lua-load {END}\n" if backends else ""
+    scripts += f"    lua-load {limits.ADMIT}\n" if backends else ""
     scripts += f"    lua-load-per-thread {HOLD}\n" if _any_moves(backends) else ""
     return f"{_general(most)}{scripts}{_defaults(cluster)}{_statistics(host, cluster)}{services}"
 
 
-CONNECTIONS = 1000
-"""The most client connections per service. Each takes about 60 kB, so a service takes up to 60 MB."""
 OTHER_PROTOCOLS = "\n# Other protocols than HTTP.\n"
 """The line before the additional sections."""
 RESERVED_CONNECTIONS = 100
@@ -230,6 +232,8 @@ global
     stats socket {SOCKET} mode 600 level admin
     maxconn {most}
     tune.ssl.cachesize 2000
+    # Each stream of HTTP/2 has its own buffers.
+    tune.h2.max-concurrent-streams 32
     # After a reload the old process carries what it has begun to its end; as long as Image lets a transfer take.
     hard-stop-after 6h
     # Checks of different servers don't fall on the same moment.
@@ -339,7 +343,8 @@ def _tls(backend: Backend) -> str:
     return f" ssl verify required ca-file {authority}{name}" if authority else ""
 
 
-def _backend(backend: Backend, cluster: Cluster) -> str:
+def _backend(backend: Backend, backends: tuple[Backend, ...], cluster: Cluster) -> str:
+    frontend = next(each.name for each in backends if each.port == backend.port and not each.paths)
     limit = f" maxconn {backend.max_requests}" if backend.max_requests else ""
     interval = f" inter {check_interval(cluster, moves=True)}s" if backend.moves else ""
     hold = f"    http-request lua.hold {request_limit(cluster) * 3 // 4} if {{ nbsrv eq 0 }}\n" if backend.moves else ""
@@ -352,6 +357,7 @@ def _backend(backend: Backend, cluster: Cluster) -> str:
     queue = "    timeout queue 10s\n" if backend.paths else ""
     return f"""
 backend {backend.name}
+{limits.of_backend(backend, frontend, cluster)}\
 {hold}{queue}{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
 
 
@@ -370,8 +376,8 @@ def _frontend(backend: Backend, backends: tuple[Backend, ...], cluster: Cluster)
     )
     return f"""
 frontend {backend.name}
-    maxconn {CONNECTIONS}
 {binds}
+{limits.of_frontend(backend, cluster)}\
     # What a service is told about its client comes from here, and not from the client.
     http-request del-header Forwarded
     http-request del-header X-Forwarded-For
