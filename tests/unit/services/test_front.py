@@ -249,7 +249,7 @@ def test_a_client_cannot_forge_its_address(cluster: Cluster, tmp_path: Path, ser
     with contextlib.closing(Balancer(tmp_path, cluster, servers)) as balancer:
         forged = {"For": "192.0.2.1", "Host": "192.0.2.1", "Prefix": "/192.0.2.1", "Proto": "http"}
         headers = "".join(f"X-Forwarded-{name}: {value}\r\n" for name, value in forged.items())
-        balancer.ask(headers=f"{headers}Forwarded: for=192.0.2.1\r\n")
+        balancer.ask(headers=f"{headers}X_Forwarded_For: 192.0.2.1\r\nForwarded: for=192.0.2.1\r\n")
         (request,) = [request for server in servers for request in server.requests]
         assert b"192.0.2.1" not in request
         assert b"\r\nx-forwarded-for: 127.0.0.1\r\n" in request.lower()

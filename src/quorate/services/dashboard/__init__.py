@@ -57,6 +57,7 @@ TUNABLE = (
     "LOGGING",
     "OPENSTACK_CINDER_FEATURES",
     "SECRET_KEY_FALLBACKS",
+    "SECURE_PROXY_ADDR_HEADER",
     "WEBSSO_CHOICES",
     "WEBSSO_INITIAL_CHOICE",
 )
@@ -206,6 +207,8 @@ DATABASES = {{
 SESSION_COOKIE_SECURE = True
 CSRF_COOKIE_SECURE = True
 SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
+SECURE_PROXY_ADDR_HEADER = "HTTP_X_FORWARDED_FOR"
+HORIZON_CONFIG["disable_password_reveal"] = True
 # Only the front reaches it, under whatever name clients have for that.
 ALLOWED_HOSTS = ["*"]
 # For images. /tmp is in memory.

@@ -361,6 +361,15 @@ backend {backend.name}
 {hold}{queue}{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
 
 
+def _unless_from_dashboard(backend: Backend, cluster: Cluster) -> str:
+    """Horizon tells Identity the address of the browser, for the audit trail."""
+    if backend.name != "identity" or not (dashboard := cluster.services.dashboard):
+        return ""
+    links = (link.address for name in dashboard.on for link in cluster.nodes[name].links.values())
+    sources = (str(each.ip) for each in (cluster.front, *links) if cluster.front.ip in each.network)
+    return f" unless {{ src {' '.join(sources)} }}"
+
+
 def _frontend(backend: Backend, backends: tuple[Backend, ...], cluster: Cluster) -> str:
     if backend.paths:
         return ""
@@ -379,10 +388,9 @@ frontend {backend.name}
 {binds}
 {limits.of_frontend(backend, cluster)}\
     # What a service is told about its client comes from here, and not from the client.
-    http-request del-header Forwarded
-    http-request del-header X-Forwarded-For
-    http-request del-header X-Forwarded-Host
-    http-request del-header X-Forwarded-Prefix
+    http-request del-header Forwarded{_unless_from_dashboard(backend, cluster)}
+    # WSGI doesn't tell `_` from `-`.
+    http-request del-header '^x.forwarded.(for|host|prefix|proto)$' -m reg
     http-request set-header X-Forwarded-Proto https
     option forwardfor
 {CONSOLE_FRONTEND if backend.console_of else rules}{routes}    default_backend {backend.name}
