@@ -71,6 +71,8 @@ services:
     settings:
       keystone.conf: {token: {expiration: 28800}}
   image:
+    settings:
+      glance-api.conf: {DEFAULT: {user_storage_quota: 2TB}} # for each project
   placement:
   compute:
     settings:
