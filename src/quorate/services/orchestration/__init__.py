@@ -6,17 +6,21 @@ Identity, apart from all others. Heat manages them with an account that has no r
 Without Heat's CloudFormation API, servers report to its own API.
 """
 
-from quorate.cluster.model import Api, Cluster
+import json
+
+from quorate.cluster.model import Cluster, Orchestration
+from quorate.node.patches.corrections import template_sources
 from quorate.services import openstack
+from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
-from quorate.services.openstack.programs import HANG_TIMER
-from quorate.services.parts import Account, Part, Secret
+from quorate.services.parts import Account, File, Part, Secret
 
 NAME = "orchestration"
 PORT = 8004
 CONFIG = "/etc/heat/heat.conf"
+API, ENGINE = "/usr/lib/quorate/stack_api.py", "/usr/lib/quorate/heat-engine"
 DOMAIN = "heat"
 ADMINISTRATOR = Account(
     "heat_domain_admin",
@@ -27,7 +31,7 @@ ADMINISTRATOR = Account(
 )
 
 
-def blueprint(orchestration: Api, cluster: Cluster) -> Part:
+def blueprint(orchestration: Orchestration, cluster: Cluster) -> Part:
     """Heat's programs on the nodes of `on`."""
     migrate = ("heat-manage", "db_sync")
     revisions = "/usr/lib/python3/dist-packages/heat/db/migrations/versions"
@@ -37,14 +41,19 @@ def blueprint(orchestration: Api, cluster: Cluster) -> Part:
         config=CONFIG,
         settings=settings(cluster),
         programs=(
-            Program("api", "heat-api.service", "heat-api", wsgi="/usr/bin/heat-wsgi-api", port=PORT),
+            Program("api", "heat-api.service", "heat-api", wsgi=API, port=PORT),
             Program(
                 "engine",
                 "heat-engine.service",
                 "heat-engine",
-                command=(HANG_TIMER, "heat.cmd.engine", "heat-engine"),
+                command=(ENGINE,),
                 small_host=openstack.single_process(orchestration, CONFIG, "DEFAULT", "num_engine_workers"),
             ),
+        ),
+        files=(
+            File(template_sources.RULES, (sources(orchestration, cluster),)),
+            launcher(API, "patches/launchers/stack_api", restarts=("heat-api.service",)),
+            launcher(ENGINE, "patches/launchers/stack_engine", restarts=("heat-engine.service", "heat-api.service")),
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "heat", orchestration.on, migrate, "heat", revisions),),
@@ -52,6 +61,19 @@ def blueprint(orchestration: Api, cluster: Cluster) -> Part:
         accounts=(openstack.account(NAME, "heat"), ADMINISTRATOR),
     )
     return openstack.blueprint(service, orchestration.on, cluster)
+
+
+def sources(orchestration: Orchestration, cluster: Cluster) -> str:
+    """Where users' URLs may lead. A site's own addresses can be public ones."""
+    bmcs = [host.bmc for host in cluster.all_hosts.values() if host.bmc]
+    devices = [each.address for bmc in bmcs for each in (bmc, *bmc.outlets.values())]
+    own = [
+        *(each for network in cluster.networks.values() for each in (network.cidr, *network.subnets)),
+        *(each for each in devices if not isinstance(each, str)),
+        *(cluster.ceph.monitors if cluster.ceph else ()),
+    ]
+    names = sorted({each for each in devices if each and isinstance(each, str)})
+    return json.dumps({"allowed": orchestration.template_sources, "own": own, "names": names}, default=str, indent=1)
 
 
 def settings(cluster: Cluster) -> Settings:
