@@ -69,6 +69,7 @@ MODULES = {
     "glance/common/wsgi_app.py": GLANCE,
     "glance/context.py": "def get_ksa_client(context): pass",
     "glance/api/v2/image_data.py": "class ImageDataController:\n    def stage(self, req, image_id, data, size): pass",
+    "glance_store/_drivers/rbd.py": "class Store:\n    add = get_connection = print",
     "oslo_concurrency/__init__.py": "",
     "oslo_concurrency/processutils.py": "def trycmd(): pass",
 }
@@ -84,7 +85,7 @@ class Api:
             (folder / path).parent.mkdir(parents=True, exist_ok=True)
             (folder / path).write_text(text)
         (folder / "entry.py").write_text(entry)
-        write_modules(folder, "patches/corrections/staged_images")
+        write_modules(folder, "patches/launchers/image_api")
         files = {file.path: file for file in part.files["ctl1"]}
         ini = str(files[f"/etc/quorate/uwsgi/{name}-api.ini"].content[0])
         self.port = free_port()

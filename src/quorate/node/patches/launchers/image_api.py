@@ -22,7 +22,7 @@ from collections.abc import Callable, Iterable
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches.corrections import staged_images
+from quorate.node.patches.corrections import ceph_reserve, staged_images
 from quorate.node.patches.targets import install, wraps
 
 STORE = os.environ.get("QUORATE_IMAGE_STORE", "")
@@ -59,7 +59,7 @@ read_chunk.install()
 glance = import_module("glance.common.wsgi_app")
 """Glance's WSGI module, loaded once in uWSGI's master process and shared by its workers."""
 if not STORE:
-    install(staged_images)
+    install(ceph_reserve, staged_images)
 serve: Callable[..., Iterable[bytes]] = glance.init_app()
 
 _lock = threading.Lock()
