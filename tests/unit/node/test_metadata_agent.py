@@ -3,12 +3,14 @@
 import gzip
 import http.client
 import io
+import socket
+import subprocess
 from types import SimpleNamespace
 
 import pytest
 import requests
 
-from quorate.node.patches.launchers.metadata_agent import LARGEST, encode_answer, read_request
+from quorate.node.patches.launchers.metadata_agent import LARGEST, RULES, encode_answer, read_request
 
 
 def post(body, length=None):
@@ -34,3 +36,24 @@ def test_user_data_arrives_unchanged(data):
     answer = http.client.HTTPResponse(SimpleNamespace(makefile=lambda _: io.BytesIO(encode_answer(of_nova))))
     answer.begin()
     assert (answer.status, answer.length, answer.read()) == (200, len(data), data)
+
+
+@pytest.mark.needs("haproxy")
+def test_the_proxy_s_headers_are_final(tmp_path):
+    own = {"X-Forwarded-For": ["127.0.0.1"], "X-OVN-Network-ID": ["own"]}
+    with socket.create_server(("127.0.0.1", 0)) as front, socket.create_server(("127.0.0.1", 0)) as agent:
+        (tmp_path / "proxy").write_text(
+            f"global\nmaxconn 9\nlisten proxy\nmode http\noption forwardfor\nbind fd@{front.fileno()}\n"
+            f"server agent 127.0.0.1:{agent.getsockname()[1]}" + RULES % {"res_type": "Network", "res_id": "own"}
+        )
+        agent.settimeout(60)
+        with subprocess.Popen(["haproxy", "-q", "-f", tmp_path / "proxy"], pass_fds=[front.fileno()]) as proxy:
+            client = http.client.HTTPConnection(*front.getsockname())
+            try:
+                client.request("GET", "/", headers=dict.fromkeys(own, "other"))
+                with agent.accept()[0] as connection, connection.makefile("rb") as stream:
+                    headers = http.client.parse_headers(io.BytesIO(read_request(stream).partition(b"\n")[2]))
+            finally:
+                client.close()
+                proxy.kill()
+    assert {name: headers.get_all(name) for name in own} == own
