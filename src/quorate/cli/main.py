@@ -12,10 +12,10 @@ import typer
 from quorate import __version__, terminal
 from quorate.cli import outline
 from quorate.cli.signals import end_like_ctrl_c
+from quorate.ending import INTERRUPTED, announced
 from quorate.errors import QuorateError
 from quorate.terminal.styled import Screen, red
 
-INTERRUPTED = 130
 MODULES = {
     "discover": "files.discover",
     "init": "files.cluster",
@@ -119,6 +119,7 @@ def _loaded() -> typer.Typer:
         gc.enable()
 
 
+@announced()
 def main() -> None:
     """Runs a command; exit status 2 for bad input, 1 for failure, 130 when interrupted."""
     end_like_ctrl_c()

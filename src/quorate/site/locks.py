@@ -17,7 +17,7 @@ from pathlib import Path
 from quorate import terminal
 from quorate.errors import Refused
 from quorate.hosts import lease
-from quorate.site import Site
+from quorate.site import Site, trail
 
 
 @contextlib.contextmanager
@@ -49,14 +49,16 @@ def locked_locally(site: Site) -> contextlib.AbstractContextManager[None]:
 def only_one(site: Site) -> Iterator[None]:
     """Locks the cluster against changes by other commands, also from other machines. Raises Refused.
 
-    A thread renews the lock, because a command may wait for an operator's answer.
+    A thread renews the lock, because a command may wait for an operator's answer. The audit trail records the command.
     """
     granted: Future[None] = Future()
     ended: Future[None] = Future()
+    command = trail.Command(site)
 
     async def hold() -> None:
         try:
             async with site.hosts() as hosts, lease.held(hosts, tuple(site.cluster.nodes), _holder(site), _interrupt):
+                await command.begin(hosts)
                 granted.set_result(None)
                 await asyncio.wrap_future(ended)
         except Exception as error:
@@ -82,8 +84,7 @@ def _holder(site: Site) -> lease.Holder:
         (site.folder / "apply.lock").stat(),
     )
     key = repr((machine, boot.exists() and boot.read_text(), file.st_dev, file.st_ino))
-    user = os.environ.get("SUDO_USER") or os.environ.get("USER") or f"uid {os.getuid()}"
-    command = f"`quorate {''.join(sys.argv[1:2])}` of {user}@{machine}"
+    command = f"`quorate {''.join(sys.argv[1:2])}` of {trail.operator()}"
     since = f"{datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC"
     return lease.Holder(hashlib.sha256(key.encode()).hexdigest(), f"{command} (process {os.getpid()}, since {since})")
 

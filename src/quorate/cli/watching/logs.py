@@ -13,10 +13,12 @@ from quorate.site import DEFAULT_FILE, Site
 
 def logs(
     service: Annotated[
-        str | None, typer.Argument(help="A service, `cluster`, or a unit such as `haproxy`.", show_default="all")
+        str | None,
+        typer.Argument(help="A service, `cluster`, `audit`, or a unit such as `haproxy`.", show_default="all"),
     ] = None,
     since: Annotated[
-        str | None, typer.Option(metavar="DURATION", help="How far back.", show_default="10min; 1d with --request")
+        str | None,
+        typer.Option(metavar="DURATION", help="How far back.", show_default="10min; 1d with --request or audit"),
     ] = None,
     request: Annotated[str, typer.Option(metavar="ID", help="Only lines with this ID, such as req-….")] = "",
     lines: Annotated[int, typer.Option(min=1, max=100_000, help="Only the latest lines.")] = 1000,
@@ -25,9 +27,10 @@ def logs(
 ) -> None:
     """Show the journals of all hosts as one, in order of time.
 
+    `audit` shows logins, changes in Identity, and commands that change the cluster.
     Exit status 1 if a host's journal is missing.
     """
-    seconds = moment.seconds(since or ("1d" if request else "10min"), "--since")
+    seconds = moment.seconds(since or ("1d" if request or service == journals.AUDIT else "10min"), "--since")
     merged = journals.read(Site.open(file), service, request, seconds, lines)
     if output is Format.JSON:
         terminal.out_json([{**vars(each), "time": each.time.isoformat()} for each in merged.lines])

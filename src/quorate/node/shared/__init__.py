@@ -10,5 +10,6 @@ cloud      a client of OpenStack's APIs
 errors     the failure of a program
 mariadb    the command line of MariaDB's clients
 proc_drbd  the state of DRBD's devices
+trail      the journals and entries of the audit trail
 waiting    the polling loop
 """
