@@ -21,7 +21,7 @@ from quorate.hosts.facts import Request
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.operations import moving, to_galera
 from quorate.progress import Progress, Say
-from quorate.steps.data import migrations, passwords
+from quorate.steps.data import broker_accounts, migrations, passwords
 from quorate.steps.host.files import in_transfers
 from quorate.steps.obstacle import Obstructed
 from quorate.steps.pacemaker import restarts
@@ -141,6 +141,7 @@ class Converging:
             *volumes.notices(self._design.volumes, view),
             *restarts.notices(self._design, view),
             *passwords.notices(self.steps, view),
+            *broker_accounts.notices(self.steps, view),
             *departed.notices(tuple(self._design.hosts), view),
             *departed_compute_nodes.notices(self._design, view),
         ]

@@ -36,6 +36,7 @@ from quorate.services.compute.hypervisor import COMPUTE
 from quorate.services.database import mariadb
 from quorate.services.identity import ADMIN_SECRET
 from quorate.steps import locks
+from quorate.steps.data import broker_accounts
 from quorate.steps.data.compute_nodes import SetZone
 from quorate.steps.data.databases import HYPERVISORS, sql_state, why_no_sql
 from quorate.steps.host import clocks, hypervisors, own_settings, paths, programs
@@ -114,7 +115,7 @@ async def look(hosts: Hosts, design: Design) -> dict[str, str]:
 
 
 async def _lists(hosts: Hosts, step: Step) -> dict[str, HostState]:
-    """The state of the hosts with the SQL server, as far as they answer."""
+    """The state of the controllers that a step asks, as far as they answer."""
     return states_of(await inspect_hosts(hosts, step.requests()))
 
 
@@ -136,7 +137,7 @@ class ComputeNodes:
     """The compute nodes of a design, with their steps."""
 
     def __init__(self, cluster: Cluster, design: Design, secret: Callable[[str], bytes], hosts: Hosts) -> None:
-        self._cluster, self._design, self._hosts = cluster, design, hosts
+        self._cluster, self._design, self._secret, self._hosts = cluster, design, secret, hosts
         self._steps = {name: steps(host, secret) for name, host in design.compute_hosts.items()}
         for name in self._steps.keys() & design.hosts.keys():  # the steps of a controller include these
             shared = (InstallPython, clocks.InstallChrony, programs.InstallPrograms)
@@ -175,6 +176,8 @@ class ComputeNodes:
             if why := step.differs(await _lists(self._hosts, step)):
                 planned.append(Planned(step, why))
         planned += await self._due_zones(failures)
+        if found and not failures:
+            planned += (await self._old_accounts())[0]
         return Result([(each, 0.0) for each in planned], failures, sorted(notices), view)
 
     async def apply(self, progress: Progress, *, verbose: bool = False) -> Result:
@@ -223,7 +226,21 @@ class ComputeNodes:
                     await self._do(planned.step, [planned], {}, result, say)
                 except QuorateError as error:
                     result.failures[str(planned.step.host)] = error
+            await self._remove_old_accounts(result, say)
         return result
+
+    async def _old_accounts(self) -> tuple[list[Planned], View]:
+        step = broker_accounts.after_compute_nodes(self._cluster, self._design, self._secret)
+        view = await _lists(self._hosts, step)
+        return [Planned(step, why)] if (why := step.differs(view)) else [], view
+
+    async def _remove_old_accounts(self, result: Result, say: Say) -> None:
+        """A node that has failed, or is off, may still need its old account in RabbitMQ."""
+        due, view = await self._old_accounts()
+        if due and result.failures:
+            result.notices.append(f"RabbitMQ keeps {due[0].why} until `apply` has succeeded on all compute nodes.")
+        elif due:
+            await self._do(due[0].step, due, view, result, say)
 
     async def _keep_one_store(self, view: View) -> dict[str, QuorateError]:
         """The nodes that must not get a new store for disks, because some node has servers or wasn't inspected.

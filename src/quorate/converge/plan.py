@@ -16,6 +16,7 @@ from quorate.services.messaging import rabbitmq
 from quorate.services.network import ovn
 from quorate.services.parts import Clone
 from quorate.steps.data import (
+    broker_accounts,
     brokers,
     cookie,
     databases,
@@ -25,6 +26,7 @@ from quorate.steps.data import (
     migrations,
     openid,
     passwords,
+    second_passwords,
 )
 from quorate.steps.data.first import ChooseFirst
 from quorate.steps.data.keys import WriteKeys
@@ -58,7 +60,7 @@ from quorate.steps.storage.volumes import CreateGroup, CreateMetadata, CreateVol
 def whole(cluster: Cluster, design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
     """Every step of the controllers: those of the design, and those for the site's clocks and stores."""
     own = (*map(clocks.InstallChrony, cluster.nodes), *steps(design, secret), *type_steps(cluster, design, secret))
-    own += tuple(openid.steps(cluster, secret))
+    own += (*openid.steps(cluster, secret), *broker_accounts.steps(cluster, design, secret))
     return (*own, *ceph_steps(cluster, own, secret), *store_steps(cluster, own))
 
 
@@ -141,6 +143,7 @@ def _database_steps(design: Design, secret: Callable[[str], bytes]) -> Iterator[
             design.endpoints, design.accounts, design.services["identity"].hosts, secret, design.region
         )
         yield from exemptions.steps(design.accounts, servers)
+        yield second_passwords.step(design, secret)
 
 
 def _host_steps(design: Design, host: HostDesign, secret: Callable[[str], bytes]) -> Iterator[Step]:

@@ -178,6 +178,8 @@ class SqlState:
     """(account, domain, role), for accounts in the domain itself."""
     not_exempt: frozenset[tuple[str, str]] = field(default=frozenset(), kw_only=True)
     """(account, domain) of those that Keystone may lock, or whose password may expire. The default domain is empty."""
+    second_passwords: Mapping[tuple[str, str], str] = field(default_factory=dict, kw_only=True, repr=False)
+    """By account and domain: the hash of its second password in Identity."""
     cells: Mapping[tuple[str, str], tuple[str, str, str]] = field(default_factory=dict)
     """Id, database address and broker addresses, by Nova's API database and the cell's name. Without passwords."""
     hypervisors: Mapping[str, bool] = field(default_factory=dict)
@@ -370,6 +372,8 @@ class HostState:
     """The hosts in the RabbitMQ cluster, according to this host's broker; empty if it doesn't answer."""
     streams: tuple[str, ...] = ()
     """The names of RabbitMQ's streams, according to this host's broker: VHOST/NAME, percent-encoded."""
+    broker_users: Mapping[str, str] | None = field(default=None, kw_only=True)
+    """The services' users in RabbitMQ, each with the SHA-256 of its permissions. None: no broker has answered."""
     galera: GaleraState | None = None
     """None: no server answered, or it wasn't requested."""
     galera_aside: Mapping[str, int] = field(default_factory=dict)

@@ -121,6 +121,7 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         lines=frozenset((path, pattern) for path, pattern in answer.get("lines", ())),
         members=tuple(sorted(answer.get("members", ()))),
         streams=tuple(answer.get("streams", ())),
+        broker_users=answer.get("broker_users"),
         galera=_galera(answer["galera"]) if answer.get("galera") else None,
         numbers=SystemIds(**answer.get("numbers", {})),
         own={
@@ -177,6 +178,7 @@ def _sql(found: Mapping[str, Any]) -> SqlState:
         roles=frozenset((account, project, role) for account, project, role in rows.get("role", ())),
         administrators=frozenset((account, domain, role) for account, domain, role in rows.get("administrator", ())),
         not_exempt=frozenset((account, domain) for account, domain in rows.get("not exempt", ())),
+        second_passwords={(name, domain): hash_ for name, domain, hash_ in rows.get("second password", ())},
         cells={
             (schema, name or ""): (id_, database, transport)
             for schema, name, id_, database, transport in rows.get("cell", ())

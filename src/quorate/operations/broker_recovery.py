@@ -1,6 +1,6 @@
 """Begins a new RabbitMQ cluster after a majority of the brokers has lost its data. Raft alone would wait for ever.
 
-The new cluster is empty. OpenStack's services declare their queues again, and the account comes from the brokers'
+The new cluster is empty. OpenStack's services declare their queues again, and the accounts come from the brokers'
 configuration. RabbitMQ can also force a last copy to continue alone, but only through internal functions that its
 maintainers reserve for disasters (rabbitmq-server pull request 8322).
 """

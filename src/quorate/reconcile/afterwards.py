@@ -1,6 +1,5 @@
 """What must follow the exchange of databases. Each step is idempotent."""
 
-import asyncio
 from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -16,22 +15,14 @@ from quorate.progress import Progress, Say
 from quorate.reconcile import restored_accounts
 from quorate.services import SERVICES
 from quorate.services.declaration import Restored
-from quorate.services.openstack import memcached
-from quorate.steps.data import databases, identity
-
-FLUSH = f"""
-import socket
-with socket.create_connection(("127.0.0.1", {memcached.PORT}), 5) as cache:
-    cache.sendall(b"flush_all\\r\\n")
-    assert cache.recv(4) == b"OK\\r\\n"
-"""
+from quorate.steps.data import caches, databases, identity
 
 
 async def reconcile(
     hosts: Hosts, design: Design, secret: Callable[[str], bytes], restored: Restored, shown: Progress
 ) -> list[QuorateError]:
     """Makes the cloud agree with the restored tables. One failure doesn't stop the other steps. Returns all."""
-    await flush_caches(hosts, design)
+    await caches.flush(hosts, design)
     steps: dict[str, Callable[[Say], Awaitable[None]]] = {}
     if "identity" in design.services and restored_accounts.TABLE in restored.tables:
         steps["Set the passwords of services"] = partial(set_passwords, hosts, design, secret)
@@ -47,16 +38,6 @@ async def reconcile(
         except QuorateError as error:
             failures.append(error)
     return failures
-
-
-async def flush_caches(hosts: Hosts, design: Design) -> None:
-    """Empties memcached on all hosts. A cache that doesn't answer keeps its entries for five minutes at most."""
-
-    async def flush(name: str) -> None:
-        await (await hosts.host(name)).run("python3", "-I", "-S", "-c", FLUSH)
-
-    names = [name for name, host in design.hosts.items() if memcached.UNIT in {unit.name for unit in host.units}]
-    await asyncio.gather(*map(flush, names), return_exceptions=True)
 
 
 async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], bytes], say: Say) -> None:

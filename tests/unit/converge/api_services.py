@@ -27,7 +27,7 @@ OWN_PHASES = (Phase.SCHEMAS, Phase.MIGRATIONS, Phase.IDENTITY, Phase.CATALOGUE, 
 
 
 def secret(name: str) -> bytes:
-    return RING.render() if name.startswith("keys-") else f"the secret {name}".encode()
+    return RING.render() if name.startswith("keys-") else f"the secret {name.removeprefix('other-')}".encode()
 
 
 STEPS: tuple[Step, ...] = steps(DESIGN, secret)

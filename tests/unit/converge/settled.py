@@ -51,7 +51,7 @@ OWNERS = {volume.owner.partition(":")[0]: 830 for volume in DESIGN.volumes}
 
 
 def secret(name: str) -> bytes:
-    return f"the secret {name}".encode()
+    return f"the secret {name.removeprefix('other-')}".encode()
 
 
 STEPS: tuple[Step, ...] = steps(DESIGN, secret)

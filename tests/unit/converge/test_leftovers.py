@@ -35,7 +35,7 @@ def design(services: str) -> Design:
 
 
 def secret(name: str) -> bytes:
-    return f"the secret {name}".encode()
+    return f"the secret {name.removeprefix('other-')}".encode()
 
 
 @pytest.fixture(scope="module")

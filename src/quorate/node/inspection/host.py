@@ -9,7 +9,7 @@ commands: `keystone-manage` and `openstack` need 10 s of processor time in the l
 
 Request, each key optional:
     packages, files, units, addresses, interfaces, devices, modules: lists of names or paths
-    brief: true, if it is enough to know whether the units are active. The broker's streams are left out, too
+    brief: true, if it is enough to know whether the units are active. The broker's streams and users are left out, too
     reserves: a request for `reserves`, as JSON
     listeners: ADDRESS:PORT of IPv4, to find out whether a TCP socket listens there
     volume_group: an LVM volume group. The answer also has all physical volumes of the host
@@ -29,7 +29,7 @@ Request, each key optional:
     texts: small files
     reports: JSON files, for their age and content
     lines: pairs of a path and a pattern, for files whose secrets must stay on the host
-    broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster and its streams
+    broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster, its streams and users
     galera: ADDRESS:PORT of `galera.state`, for the state of this host's server, and the data that it has set aside
     router: ADDRESS:PORT of a service whose clients HAProxy sends to one server, to find out to which
     own: patterns of paths, to find Quorate's own files there, with the names of the accounts in them
@@ -89,6 +89,15 @@ Name = fun(Q) -> {resource, Host, queue, Stream} = amqqueue:get_name(Q),
 lists:flatten(lists:join(" ", [Name(Q) || Q <- Streams])).
 """
 """The names of RabbitMQ's streams, in Erlang."""
+USERS = """\
+true = rabbit:is_running(),
+Own = [proplists:get_value(user, U) || U <- rabbit_auth_backend_internal:list_users(),
+    lists:member(quorate, [rabbit_data_coercion:to_atom(T) || T <- proplists:get_value(tags, U)])],
+Hash = fun(U) -> binary:encode_hex(crypto:hash(sha256, [proplists:get_value(K, P)
+    || P <- rabbit_auth_backend_internal:list_user_vhost_permissions(U, <<"/">>), K <- [configure, write, read]])) end,
+binary_to_list(iolist_to_binary(["users" | [[" ", uri_string:quote(U), " ", string:lowercase(Hash(U))] || U <- Own]])).
+"""
+"""The word `users`, then each user with Quorate's tag and the hash of its permissions."""
 LARGEST_TEXT = 65536
 SIOCGIFADDR, IFREQ_SIZE = 0x8915, 40  # linux/sockios.h, linux/if.h
 PEOPLE = range(1000, 60000)  # numbers of users that stand for people (Debian policy, 9.2.2)
@@ -122,6 +131,8 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         if not request.get("brief"):
             commands["streams"] = [*home, "erl_call", "-h", "quorate-streams", *where, "-e"]
             inputs["streams"] = STREAMS
+            commands["users"] = [*home, "erl_call", "-h", "quorate-users", *where, "-e"]
+            inputs["users"] = USERS
     for path in request.get("devices", ()):
         commands[f"blkid {path}"] = ["blkid", "--probe", "--output", "export", path]
 
@@ -171,6 +182,8 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "lines": [each for each in request.get("lines", ()) if files.has_line(*each)],
         "texts": {path: read(path)[:LARGEST_TEXT] for path in request.get("texts", ()) if os.path.isfile(path)},
     }
+    if "users" in results and (words := erlang_words(results["users"]["stdout"])):
+        result["broker_users"] = dict(zip(words[1::2], words[2::2], strict=True))
     if "reserves" in request:
         result["reserves"] = reserves.answer(json.loads(request["reserves"]))
     for path in request.get("reports", ()):

@@ -29,6 +29,8 @@ EXEMPTIONS = ("1000", "1001", "1002", "1004")
 """Keystone's IDs of the user options `ignore_change_password_upon_first_use`, `ignore_password_expiry`,
 `ignore_lockout_failure_attempts` and `ignore_user_inactivity`."""
 PROJECTS = "('admin', 'service', 'quorate-canary')"
+SECOND = "created_at_int = 1"
+"""Finds the second passwords in Keystone's table (`quorate.node.patches.corrections.second_passwords`)."""
 
 
 def accounts(catalogue: str) -> str:
@@ -104,6 +106,9 @@ def queries(
             f" JOIN `{catalogue}`.project AS domain ON domain.id = given.target_id AND domain.enabled"
             f" JOIN `{catalogue}`.role ON role.id = given.role_id"
             " WHERE given.type = 'UserDomain' AND NOT given.inherited",
+            f"'second password', account.name, domain, password_hash) FROM {accounts(catalogue)}"
+            f" JOIN `{catalogue}`.local_user AS who ON user_id = account.id JOIN `{catalogue}`.password"
+            f" ON local_user_id = who.id AND {SECOND} AND expires_at_int IS NULL",
             f"'not exempt', name, domain) FROM {accounts(catalogue)} WHERE {len(EXEMPTIONS)} >"  # noqa: S608
             f" (SELECT COUNT(*) FROM `{catalogue}`.user_option WHERE user_id = account.id"
             f" AND option_id IN {EXEMPTIONS} AND option_value = 'true')",

@@ -22,8 +22,9 @@ from quorate.services.blocks.slow_nodes import request_limit
 from quorate.services.compute import after_restore, console
 from quorate.services.declaration import Declaration, manage
 from quorate.services.messaging import rabbitmq
-from quorate.services.openstack import Program, Service, Settings
-from quorate.services.parts import Cell, Part, Secret, join
+from quorate.services.messaging.accounts import HYPERVISOR
+from quorate.services.openstack import Program, Service, Settings, policies
+from quorate.services.parts import Account, Cell, Part, Secret, join
 
 NAME = "compute"
 PORT, METADATA_PORT = 8774, 8775
@@ -31,6 +32,9 @@ CONFIG = "/etc/nova/nova.conf"
 ENTRY = "/usr/lib/quorate/compute_api.py"
 WORKERS = "/usr/lib/quorate/compute_workers.py"
 PACKAGES = "/usr/lib/python3/dist-packages/nova"
+
+OF_HYPERVISORS = Account(policies.USER, openstack.account_secret(HYPERVISOR), ("service", policies.ROLE))
+"""The account of nova-compute."""
 
 LONG_CALL = 300
 """Seconds for which the API waits for a compute node that is busy, but alive."""
@@ -90,7 +94,7 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
             replace(cell1, cell=second),
         ),
         endpoints=(openstack.endpoint("compute", "nova", "Compute", PORT, cluster, "/v2.1"),),
-        accounts=(replace(account, roles=(*account.roles, *of_keys)),),
+        accounts=tuple(replace(each, roles=(*each.roles, *of_keys)) for each in (account, OF_HYPERVISORS)),
     )
     return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
 
@@ -120,9 +124,10 @@ def _cell(name: str, schema: str, transport: str) -> Cell:
     return Cell(name, "nova_api", database, transport, make, (*nova, "update_cell", *whole, "--cell_uuid"), CONFIG)
 
 
-def settings(cluster: Cluster) -> Settings:
+def settings(cluster: Cluster, *, of_hypervisor: bool = False) -> Settings:
     """The sections of nova.conf."""
-    user = openstack.service_user(NAME, "nova", cluster)
+    owner, name = (HYPERVISOR, OF_HYPERVISORS.name) if of_hypervisor else (NAME, "nova")
+    user = openstack.service_user(owner, name, cluster)
     return {
         "DEFAULT": {**openstack.LOGGING, "state_path": "/var/lib/nova"},
         "api_database": openstack.sql(NAME, "nova_api", cluster),

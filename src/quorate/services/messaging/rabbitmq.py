@@ -8,7 +8,7 @@ import posixpath
 from quorate.cluster.model import Cluster, Messaging
 from quorate.services.blocks.agents import UNIT_SECTION, python_agent
 from quorate.services.blocks.node_programs import launcher
-from quorate.services.messaging import rabbitmq_settings
+from quorate.services.messaging import accounts, rabbitmq_settings
 from quorate.services.parts import File, Secret
 
 UNIT = "rabbitmq-server.service"
@@ -28,7 +28,7 @@ COOKIE = "/var/lib/rabbitmq/.erlang.cookie"
 CERTIFICATE = "/etc/quorate/tls/messaging.pem"
 AUTHORITY = "/etc/quorate/tls/ca.pem"
 USER, SECRET = "openstack", "messaging-openstack"
-"""The account of all OpenStack services, and the name of its password."""
+"""The account for a site's own clients and for drills, and the name of its password."""
 ACCOUNT = "/etc/rabbitmq/conf.d/quorate-account.conf"
 
 AMQP_PORT, EPMD_PORT, DISTRIBUTION_PORT = 5672, 4369, 25672
@@ -132,7 +132,7 @@ def files(host: str, messaging: Messaging, cluster: Cluster) -> tuple[File, ...]
     return (
         rabbitmq_settings.file(configuration(host, messaging, cluster), own, UNIT),
         # A broker reads it only at its first start, so a change needs no restart.
-        File(ACCOUNT, account(), mode=0o640, group="rabbitmq"),
+        File(ACCOUNT, first_users(cluster), mode=0o640, group="rabbitmq"),
         File("/etc/rabbitmq/rabbitmq-env.conf", (environment(host, messaging, cluster),), restarts=(UNIT,)),
         # For a broker without its own list.
         File(f"{SEED}/{posixpath.basename(features_path(messaging, host))}", (feature_flags(),)),
@@ -166,9 +166,10 @@ def distribution(host: str, messaging: Messaging, cluster: Cluster) -> str:
     return LOOPBACK if is_single(messaging) else str(cluster.internal_address(host))
 
 
-def account() -> tuple[str | Secret, ...]:
-    """The account that the first broker creates instead of `guest`, when it creates the cluster."""
-    return (f"default_user = {USER}\ndefault_pass = ", Secret(SECRET), "\ndefault_user_tags.administrator = false\n")
+def first_users(cluster: Cluster) -> tuple[str | Secret, ...]:
+    """The accounts that the first broker creates instead of `guest`, when it creates the cluster."""
+    first = (f"default_user = {USER}\ndefault_pass = ", Secret(SECRET), "\ndefault_user_tags.administrator = false\n")
+    return (*first, *(piece for each in accounts.of(cluster).values() for piece in each.seed()))
 
 
 def configuration(host: str, messaging: Messaging, cluster: Cluster) -> str:

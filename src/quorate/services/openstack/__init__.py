@@ -17,6 +17,7 @@ oslo              their configuration files, with the site's own settings
 oslo_needs        what stays in lists, and which own settings harm the cloud
 oslo_options      the names of all options, to find misspelt ones
 own_files         the site's own files for OpenStack services
+policies          policy rules for the accounts that compute nodes know
 database_plugin   lets OpenStack's services wait for the database
 memcached         the token cache of the API services
 volume_placement  where the replicated volume of an OpenStack service becomes active
@@ -38,7 +39,8 @@ from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.slow_nodes import interval, stretched, timeout
 from quorate.services.database.mariadb import started_first
 from quorate.services.front import INTERNAL_CA, check_interval
-from quorate.services.openstack import database_plugin, memcached, own_files
+from quorate.services.messaging.accounts import HYPERVISOR
+from quorate.services.openstack import database_plugin, memcached, own_files, policies
 from quorate.services.openstack.oslo import Ini, merged
 from quorate.services.openstack.programs import (
     HANG_TIMER,
@@ -94,6 +96,7 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
     units = tuple(program.unit for program in service.programs)
     declared = cluster.services.declared()[service.name]
     assert isinstance(declared, Api), "only API services are described by a `Service`"
+    service = policies.added(service, declared)
     main, more, problems = configuration(service, units, cluster) if service.settings else ((), (), ())
     taken = {file.path for file in (*main, *more, *service.files)}
     own, own_problems = own_files.files(service.name, declared, service.project, units, taken)
@@ -133,7 +136,7 @@ def configuration(
 
     For a compute node, `host`, its own settings come last, and the problems are only theirs.
     """
-    transport = messaging.transport(cluster) if service.messaging else ()
+    transport = messaging.transport(HYPERVISOR if host else service.name, cluster) if service.messaging else ()
     folder, main = posixpath.split(service.config)
     brokers = "".join(piece for piece in transport if isinstance(piece, str))
     options = re.findall(r"^(\w+) = ", brokers, re.MULTILINE)

@@ -1,10 +1,11 @@
-"""The password of the brokers' account, and unused streams."""
+"""The password of the brokers' account `openstack`, and unused streams."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import ClassVar
 from urllib.parse import unquote
 
+from quorate.credentials.rollover import OTHER
 from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.hosts.facts import Login, Request
@@ -19,14 +20,13 @@ FAN_OUT = "_fanout"
 
 @dataclass(frozen=True)
 class SetPassword(ClusterStep):
-    """Sets the password of the account that all services use.
-
-    It runs before the services restart with the new password. Until then they keep their open connections.
-    """
+    """Sets the password of the account for a site's own clients."""
 
     hosts: tuple[str, ...]
     """The hosts on which a broker may run."""
     login: Login
+    is_rotated: bool
+    """Whether `quorate rotate` changes it. Otherwise, clients keep their open connections."""
     phase: ClassVar[Phase] = Phase.CATALOGUE
     title: ClassVar[str] = f"set the password of the brokers' account {rabbitmq.USER}"
 
@@ -46,7 +46,11 @@ class SetPassword(ClusterStep):
         name = next(host for host in self.hosts if self.login.is_refused(view[host]))
         # With another argument, even `--quiet`, rabbitmqctl starts Erlang without stdin, and waits for input forever.
         change = ("rabbitmqctl", "change_password", self.login.name)
-        await (await hosts.host(name)).run(*change, input=f"{self.login.password}\n", timeout=CHANGE_TIMEOUT)
+        host = await hosts.host(name)
+        await host.run(*change, input=f"{self.login.password}\n", timeout=CHANGE_TIMEOUT)
+        if self.is_rotated:
+            close = ("rabbitmqctl", "close_all_user_connections", self.login.name, "the password has changed")
+            await host.run(*close, timeout=CHANGE_TIMEOUT)
 
 
 @dataclass(frozen=True)
@@ -92,4 +96,5 @@ def _deletion(stream: str) -> str:
 
 def set_password(hosts: tuple[str, ...], secret: Callable[[str], bytes]) -> SetPassword:
     """The step with its password. No other place reads this secret."""
-    return SetPassword(hosts, Login("messaging", rabbitmq.USER, secret(rabbitmq.SECRET).decode()))
+    used, other = secret(rabbitmq.SECRET), secret(OTHER + rabbitmq.SECRET)
+    return SetPassword(hosts, Login("messaging", rabbitmq.USER, used.decode()), is_rotated=used != other)
