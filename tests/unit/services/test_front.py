@@ -39,7 +39,7 @@ def cluster() -> Cluster:
 
 def identity(cluster: Cluster) -> Backend:
     servers = {node: f"{cluster.internal_address(node)}:5000" for node in cluster.nodes}
-    return Backend("identity", 5000, servers, "identity", "/healthcheck", (200, 300))
+    return Backend("identity", 5000, servers, "identity", "/healthcheck", (200, 300), max_requests=30)
 
 
 @pytest.fixture

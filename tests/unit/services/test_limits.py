@@ -169,6 +169,12 @@ def test_a_long_body_that_trickles_gets_408_but_an_upload_continues(impatient, s
     assert end(upload) == (200, MIB)
 
 
+@pytest.mark.parametrize("part", ["method", "path", "do"])
+def test_a_long_head_does_not_hide_a_long_body(start, part):
+    head = {part: "/" * (part == "path") + "A" * 10_000}
+    assert start().ask(body=[bytes(3000)], **head)[0] == 413
+
+
 def test_a_failed_server_is_not_reported_as_a_slow_client(start):
     assert start().begin(body=bytes(13_000), do="fail").getresponse().status == 502
 
@@ -179,7 +185,7 @@ def test_refused_uploads_keep_no_thread(impatient, start):
         client = front.begin(path=UPLOAD, body=bytes(20_000), size=MIB, do="refuse")
         assert client.sock.recv(12) == b"HTTP/1.1 401"
         with contextlib.suppress(OSError):
-            client.send(bytes(100_000))  # HAProxy 2.6 notices the server's end only then
+            client.send(bytes(100_000))  # a silent client has its share until `timeout client`
 
 
 def test_slow_clients_leave_threads_for_others(start):

@@ -74,7 +74,7 @@ def of_backend(backend: Backend, frontend: str, cluster: Cluster) -> str:
     # No time-out ends a body that keeps trickling.
     tcp-response inspect-delay {deadline}s
     tcp-response content accept if !{{ var(txn.streamed) -m found }} || {{ var(txn.upload) -m found }}
-    tcp-response content accept if {{ res.len gt 0 }}
+    tcp-response content accept if {{ status gt 0 }}
     tcp-response content lua.overdue {deadline} {late} if WAIT_END
 """
 
@@ -134,7 +134,10 @@ def _bodies(frontend: str, cluster: Cluster) -> str:
     {large} if limited !upload {{ {LENGTH} gt {size} }}
     http-request wait-for-body time {BUFFER_TIMEOUT}s if limited !upload
     http-request wait-for-body time {request_limit(cluster)}s if limited upload
-    http-request set-var(txn.streamed) bool(1) if limited {{ req.len gt {STREAMED} }}
+    http-request set-var(req.size) method,length
+    http-request set-var(req.size) url,length,add(req.size)
+    http-request set-var(req.size) req.hdrs,length,add(req.size)
+    http-request set-var(txn.streamed) bool(1) if limited {{ req.body_len,add(req.size) gt {STREAMED} }}
     {unknown} if {{ var(txn.streamed) -m found }} !upload !METH_GET !{{ req.hdr(content-length) -m found }}
 """
 
