@@ -47,7 +47,7 @@ def release(commit: str, folder: Path) -> dict[str, str]:
 def released(tmp_path: Path) -> Iterator[Site]:
     """A cluster as the previous release builds it, with a row in its database."""
     old = release(RELEASED, tmp_path)
-    for site in lab(tmp_path / "lab.yaml", EXAMPLES / "lab.yaml"):
+    for site in lab(tmp_path / "lab.yaml", tmp_path / "examples/lab.yaml"):
         subprocess.run([QUORATE, "apply", "--file", site.file], env=old, check=True)
         active = site.await_ready(but=NEW_UNITS)["active"]["database"]
         site.on(active, "mariadb", "-e", "CREATE DATABASE kept; CREATE TABLE kept.row SELECT 42 AS answer")
