@@ -10,5 +10,9 @@ exemptions  Quorate's accounts are never locked, and their passwords don't expir
 keys        key repositories of Identity
 first       the first server of a new cluster of servers: RabbitMQ's, and those of OVN's databases
 brokers     the password of the brokers' account, and unused streams
+cookie      a new Erlang cookie for running brokers
+caches      empties memcached
+broker_accounts   the services' users in running brokers
+second_passwords  the change of passwords in Identity, without a rejected login
 compute_nodes  the availability zones of compute nodes
 """

@@ -8,6 +8,7 @@ request_state       gives each of Keystone's threads its own state of a request
 identity_audit      writes Keystone's logins and changes to the audit trail
 template_sources    keeps the URLs of Heat's users away from the site's networks
 ceph_reserve        ends uploads of images while Ceph is nearly full
+second_passwords    lets Keystone accept two passwords of an account during a rotation
 neutron_retries     lets Nova repeat requests that Neutron answers with 503
 lost_builds         gives servers whose creation was interrupted the state ERROR
 snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph
