@@ -126,7 +126,7 @@ def glance(tmp_path: Path) -> Iterator[Api]:
 @pytest.fixture
 def balancer(tmp_path: Path, glance: Api, monkeypatch: pytest.MonkeyPatch) -> Iterator[Balancer]:
     monkeypatch.setattr(Balancer, "trusted", tmp_path / "glance/tls/ca.pem", raising=False)
-    with contextlib.closing(Balancer(tmp_path, CLUSTER, [glance], certificate="image")) as balancer:
+    with contextlib.closing(Balancer(tmp_path, CLUSTER, [glance], certificate="image", name="image")) as balancer:
         yield balancer
 
 
