@@ -138,7 +138,7 @@ async def _replay(scratch: Scratch, changes: list[Step], key: bytes, until: floa
 
 
 def _of_server(server: Running, log: Log, start: int, key: bytes) -> Step:
-    request = sealed(server.part(log, start), age.public(key))
+    request = sealed(server.part(log, start), age.recipient(key))
     return Step(log.log, lambda: server.runner.output("logs", request, STALLED, {}))
 
 

@@ -44,7 +44,8 @@ async def save(
 
     `own` has more files by their paths beside the cluster file.
     """
-    data = pyrage.encrypt(_pack(file, folder, found, own or {}), [pyrage.x25519.Recipient.from_str(age.public(key))])
+    recipient = pyrage.x25519.Recipient.from_str(age.recipient(key))
+    data = pyrage.encrypt(_pack(file, folder, found, own or {}), [recipient])
     about = keys(key).seal({"path": path, "sha256": hashlib.sha256(data).hexdigest()})
     await target.write(f"{path}/{DATA}", data)
     await target.write(f"{path}/{DESCRIPTION}", about)
@@ -113,7 +114,7 @@ async def _read(target: Target, path: str, key: bytes) -> bytes:
         raise Unusable("this backup doesn't have the cluster file", where=where, todo=ANOTHER) from None
     if (about["path"], about["sha256"]) != (path, hashlib.sha256(data).hexdigest()):
         raise Unusable("this backup's archive of settings was changed or damaged", where=where, todo=ANOTHER)
-    content: bytes = pyrage.decrypt(data, [pyrage.x25519.Identity.from_str(key.decode())])
+    content: bytes = pyrage.decrypt(data, [pyrage.x25519.Identity.from_str(each) for each in key.decode().split()])
     return content
 
 

@@ -1,6 +1,6 @@
 """The operator's keys for signed descriptions (`quorate.node.backups.signatures`)."""
 
-from quorate.credentials import age
+from quorate.credentials import derived
 from quorate.errors import QuorateError
 from quorate.node.backups import signatures
 from quorate.node.backups.archive import Archive
@@ -12,8 +12,8 @@ class Unusable(QuorateError, signatures.Unusable):
 
 
 def keys(key: bytes) -> signatures.Keys:
-    """All keys, from the secret one."""
-    return signatures.Keys(age.public(key), age.schedule_key(key), key, Unusable)
+    """All keys, from the secret ones."""
+    return signatures.Keys(derived.public_keys(key).decode(), derived.signing_keys(key), key, Unusable)
 
 
 def archive(target: Target, cluster: str, key: bytes) -> Archive:

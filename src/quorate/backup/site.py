@@ -8,7 +8,7 @@ from quorate.backup import catalogue
 from quorate.backup import logs as binary_logs
 from quorate.backup.catalogue import Backup
 from quorate.backup.targets import Target
-from quorate.credentials import age
+from quorate.credentials import derived
 from quorate.errors import HostError, InputError
 from quorate.hosts import Hosts
 from quorate.live import active_on, read
@@ -31,16 +31,17 @@ def open_site(file: Path) -> Site:
 
 
 def key_of(site: Site) -> bytes:
-    """The secret key. Raises InputError, Refused."""
+    """The secret keys, one in each line. The first is in use. Raises InputError, Refused."""
     path = site.secrets.path(KEY)
     if not path.exists():
         todo = "The first `quorate backup` creates it. For existing backups, copy their key there."
         raise InputError("there is no key for backups yet", where=str(path), todo=todo)
-    key = site.secrets.read(KEY)
+    key = derived.all_values(site.secrets, KEY)
     try:
-        age.public(key)
+        derived.public_keys(key)
     except ValueError:
-        raise InputError("this key is misspelled", where=str(path), todo="Copy it again.") from None
+        what = "this key, or an earlier one beside it, is misspelled" if b"\n" in key else "this key is misspelled"
+        raise InputError(what, where=str(path), todo="Copy it again.") from None
     return key
 
 

@@ -8,8 +8,9 @@ import asyncio
 
 from quorate.backup import catalogue, settings
 from quorate.backup.opening import open_target
-from quorate.backup.site import key_of
+from quorate.backup.site import KEY, key_of
 from quorate.backup.targets import Target
+from quorate.credentials import rollover
 from quorate.errors import HostError, QuorateError
 from quorate.hosts.ssh import Host
 from quorate.live import active_on, backups
@@ -37,7 +38,13 @@ async def save(site: Site, host: Host, target: Target, path: str, shown: Progres
             except HostError as error:  # for example a broker that is down
                 say(f"without {name}: {error.what}")
         own = own_files.by_relative_path(site.cluster)
-        await settings.save(target, path, site.path, site.folder, found, key_of(site), own)
+        await settings.save(target, path, site.path, site.folder, found, _newest_key(site), own)
+
+
+def _newest_key(site: Site) -> bytes:
+    """The state folder has the coming secrets from the start of a rotation. The old key must not disclose them."""
+    coming, _ = rollover.beside(site.secrets.path(KEY))
+    return site.secrets.read(KEY, coming) if coming.exists() else key_of(site)
 
 
 def is_outdated(site: Site) -> bool:

@@ -1,6 +1,9 @@
 """Keys of age(1), which encrypts backups.
 
 A key is 32 bytes for X25519, written in Bech32 (BIP 173). Nodes get the public key, which can only encrypt.
+
+After a rotation, the key of the backups is a text with several keys, one in each line, as in an identity file of age.
+The first one encrypts, and all decrypt.
 """
 
 import hmac
@@ -24,6 +27,11 @@ def public(secret: bytes) -> str:
         return str(pyrage.x25519.Identity.from_str(secret.decode()).to_public())
     except pyrage.IdentityError as error:
         raise ValueError("the form or checksum is wrong") from error
+
+
+def recipient(keys: bytes) -> str:
+    """The public key for new data."""
+    return public(keys.split()[0])
 
 
 def private(secret: bytes) -> X25519PrivateKey:

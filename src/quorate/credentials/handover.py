@@ -10,6 +10,7 @@ https://age-encryption.org/v1
 import base64
 import hashlib
 import hmac
+import itertools
 import re
 
 from cryptography.exceptions import InvalidTag
@@ -31,12 +32,12 @@ class Handover:
     """A file on its way to a node.
 
     Args:
-        secret: the key of the backups.
+        secret: the keys of the backups, one in each line.
         key: a new one, for the node.
     """
 
     def __init__(self, secret: bytes, key: bytes) -> None:
-        self._secret, self._key = age.private(secret), age.private(key)
+        self._secrets, self._key = [age.private(each) for each in secret.split()], age.private(key)
         self._start: bytes | None = b""
 
     def convert(self, piece: bytes) -> bytes:
@@ -51,13 +52,13 @@ class Handover:
         if not found and len(self._start) < LONGEST:
             return b""
         start, self._start = self._start, None
-        own = _unwrap(found["keys"], self._secret) if found else None
+        own = _unwrap(found["keys"], self._secrets) if found else None
         return _header(own, self._key.public_key()) + start[found.end() :] if found and own else start
 
 
-def _unwrap(keys: bytes, secret: X25519PrivateKey) -> bytes | None:
+def _unwrap(keys: bytes, secrets: list[X25519PrivateKey]) -> bytes | None:
     """The file's key."""
-    for found in KEY.finditer(keys):
+    for found, secret in itertools.product(KEY.finditer(keys), secrets):
         share, wrapped = (base64.b64decode(each + b"=") for each in found.groups())
         shared = secret.exchange(X25519PublicKey.from_public_bytes(share))
         try:

@@ -5,7 +5,7 @@ import time
 from quorate.backup import catalogue, logs, making, replay
 from quorate.backup.opening import open_target
 from quorate.backup.scratch import Scratch
-from quorate.backup.site import KEY, RESTORING
+from quorate.backup.site import KEY, RESTORING, key_of
 from quorate.errors import QuorateError
 from quorate.hosts import Host, Hosts
 from quorate.live import active_on
@@ -32,7 +32,7 @@ class DrillBackups:
     async def make(self) -> None:
         """Makes a backup."""
         self._site.secrets.create([KEY])
-        target, key = open_target(self._site), self._site.secrets.read(KEY)
+        target, key = open_target(self._site), key_of(self._site)
         await making.make(await self._host(), SOCKET, target, self._site.cluster.name, key, lambda _line: None)
 
     async def delete_tables(self) -> None:
@@ -57,7 +57,7 @@ class DrillBackups:
         if self._deleted is None:
             return
         schema, second = self._deleted
-        target, key, host = open_target(self._site), self._site.secrets.read(KEY), await self._host()
+        target, key, host = open_target(self._site), key_of(self._site), await self._host()
         scratch = Scratch(host, SOCKET, RESTORING)
         backup = await catalogue.before(target, self._site.cluster.name, key, second)
         try:

@@ -98,7 +98,7 @@ class Archive:
         The file appears only if it has both. `patience`: seconds without data from the program.
         """
         answer: dict[str, Any] = {}
-        output, size = runner.output(program, sealed(request, self.keys.public), patience, answer), 0
+        output, size = runner.output(program, sealed(request, self.keys.recipient), patience, answer), 0
         async with self.target.writing(path) as write, contextlib.aclosing(output):
             async for piece in output:
                 await write(piece)

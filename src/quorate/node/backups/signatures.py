@@ -32,7 +32,10 @@ class Unusable(Failed):
 
 @dataclass(frozen=True)
 class Keys:
-    """The keys that one side has."""
+    """The keys that one side has. After a rotation, each field has several lines: the first is in use, and all count.
+
+    Any signing key counts with any public key, because a host gets their two files one after the other.
+    """
 
     public: str
     schedule: bytes = field(repr=False)
@@ -41,11 +44,16 @@ class Keys:
     unusable: type[Unusable] = Unusable
     """The error that this side raises."""
 
+    @property
+    def recipient(self) -> str:
+        """The public key for new data."""
+        return self.public.split()[0]
+
     def seal(self, content: Mapping[str, object], *, for_schedule: bool = False) -> bytes:
         """The signed description. `for_schedule`: hosts can check it, and replace it."""
-        whole = {"format": FORMAT, "key": self.public, **content}
+        whole = {"format": FORMAT, "key": self.recipient, **content}
         signing = self.secret if self.secret and not for_schedule else self.schedule
-        return json.dumps({**whole, "signature": sign(signing, whole)}, indent=1).encode()
+        return json.dumps({**whole, "signature": sign(signing.split()[0], whole)}, indent=1).encode()
 
     def unseal(self, text: bytes, where: str, *, by_schedule: bool = True) -> dict[str, Any]:
         """The content of a description. `by_schedule`: a host may have signed it. Raises Unusable."""
@@ -57,14 +65,15 @@ class Keys:
         if format_ != FORMAT:
             what = "a newer release of Quorate has made this backup"
             raise self.unusable(what, where=where, todo="Use that release.")
-        if public != self.public:
+        if public not in self.public.split():
             raise self.unusable(
                 "this backup was made with another key",
                 where=where,
                 means="It can't be decrypted with the key in the state folder.",
-                todo="Copy the key with which it was made to `secrets/backup-key` in the state folder.",
+                todo="Copy the key with which it was made to `secrets/backup-key` in the state folder. To keep the "
+                "present key too, name the copy `backup-key.retired-N`, with a free number N.",
             )
-        accepted = filter(None, (self.secret, self.schedule if by_schedule else b""))
+        accepted = self.secret.split() + (self.schedule.split() if by_schedule else [])
         if not any(hmac.compare_digest(json.dumps(signature), json.dumps(sign(each, whole))) for each in accepted):
             raise self.unusable("this backup's description was changed after it was made", where=where, todo=ANOTHER)
         return {name: value for name, value in whole.items() if name not in ("format", "key")}
