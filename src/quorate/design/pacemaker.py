@@ -6,7 +6,7 @@ from quorate.cluster.model import Cluster, Use
 from quorate.design import corosync
 from quorate.services.parts import MIGRATION_THRESHOLD, File, Listener, Part, Reach, Secret, Unit
 
-AUTHKEY = "corosync-authkey"
+AUTHKEY, AUTHKEY_PATH = "corosync-authkey", "/etc/corosync/authkey"
 
 KERNEL_SETTINGS = """\
 # A switch that drops large packets without a word leaves connections open on which nothing large arrives, and DRBD
@@ -92,7 +92,7 @@ def foundation(cluster: Cluster) -> Part:
         File(f"/etc/systemd/system/{KERNEL_UNIT}", (KERNEL_UNIT_FILE,), restarts=(KERNEL_UNIT,)),
         File("/etc/systemd/system/pacemaker.service.d/quorate.conf", (DROP_IN.format(buffer=_buffer(cluster)),)),
         File(corosync.PATH, (corosync.conf(cluster),), restarts=("corosync.service",)),
-        File("/etc/corosync/authkey", (Secret(AUTHKEY),), mode=0o400, restarts=("corosync.service",)),
+        File(AUTHKEY_PATH, (Secret(AUTHKEY),), mode=0o400, restarts=("corosync.service",)),
     )
     packages = ("corosync", "pacemaker", "pacemaker-cli-utils", "resource-agents", "python3")
     units = tuple(Unit(name, enabled=True) for name in (KERNEL_UNIT, "corosync.service", "pacemaker.service"))

@@ -1,6 +1,7 @@
 """Steps for the cluster, and for the services that it runs.
 
 cluster    Corosync, Pacemaker and the CIB
+corosync_key  a new key for the running Corosync
 agents     new resource agents for running resources, without a stop
 fence_devices  tests new and changed BMCs and outlets
 staging    services that enter the cluster's configuration after their first migration
