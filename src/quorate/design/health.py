@@ -12,13 +12,13 @@ from quorate.cluster.model import CEPH, Cluster, Use
 from quorate.design import canary
 from quorate.design.model import Design
 from quorate.node.health import marks
-from quorate.services.blocks import ceph, watched_stores
+from quorate.services.blocks import accepted_keys, ceph, watched_stores
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.watched_stores import Watched
 from quorate.services.database import galera
 from quorate.services.messaging import rabbitmq
 from quorate.services.network import chassis, ovn
-from quorate.services.parts import File, Listener, Part, Reach, Secret, Unit
+from quorate.services.parts import File, Listener, Part, Reach, Unit
 
 UNIT, PROGRAM = "quorate-health.service", "/usr/lib/quorate/health"
 SETTINGS, KEY = "/etc/quorate/health/settings.json", "/etc/quorate/health/key"
@@ -83,7 +83,7 @@ def monitors(cluster: Cluster, whole: Part) -> Part:
         return (
             launcher(PROGRAM, "health/daemon", restarts=(UNIT,)),
             File(SETTINGS, (json.dumps(settings, indent=1),), restarts=(UNIT,)),
-            File(KEY, (Secret(SECRET if name in cluster.nodes else f"{SECRET}@{name}"),), 0o600, (UNIT,)),
+            File(KEY, accepted_keys.both(SECRET if name in cluster.nodes else f"{SECRET}@{name}"), 0o600),
             File(f"/etc/systemd/system/{UNIT}", (UNIT_FILE,), restarts=(UNIT,)),
             *(ceph.files("volumes", "root", (UNIT,), cluster) if lacks_key else ()),
         )

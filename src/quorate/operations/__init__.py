@@ -12,6 +12,7 @@ upgrading        the upgrade of one host
 standby          the standby of a node
 switching        the switch-over of a service
 rotation         the rotation of Identity's keys
+rekeying         the part of `rotate` for keys that need more than `apply`
 copies           the choices of `recover`, for each kind of replicated data
 recovery         an operator's choice between two copies of a volume
 ovn_recovery     OVN's databases, after they have lost their majority for good

@@ -66,6 +66,11 @@ class Monitor:
         if "hosts" in self._settings:
             self._judge()
 
+    def read_keys(self, path: str) -> None:
+        """Follows a rotation. It needs its own thread, because the disk may hang."""
+        time.sleep(1)
+        self._exchange.use(read(path))
+
     def _report(self) -> Report:
         return {
             "checks": {name: each.result() for name, each in self._checks.items()},
@@ -157,7 +162,7 @@ def _last_run(path: str) -> dict[str, Any] | None:
 def main(settings: str, key: str) -> None:
     """Runs until systemd ends it."""
     monitor = Monitor(json.loads(read(settings)), read(key))
-    for work in monitor.threads():
+    for work in (*monitor.threads(), partial(monitor.read_keys, key)):
         threading.Thread(target=for_ever, args=(work,)).start()
     for_ever(monitor.round)
 

@@ -3,6 +3,8 @@
 So one dead link hides no report, and a host knows its dead links by the missing requests. A report can lead to fencing.
 So it is signed with the key of its host, and repeats the random number of a recent request. Controllers derive all
 keys from one; a compute node has only its own.
+
+During a rotation each host has two keys. It signs with the first, and accepts both.
 """
 
 import contextlib
@@ -36,10 +38,11 @@ def key_of(host: str, key: str) -> str:
 class Exchange:
     """The sockets of one host. The settings are those of `quorate.design.health`."""
 
-    def __init__(self, settings: Mapping[str, Any], key: str, report: Callable[[], Report]) -> None:
+    def __init__(self, settings: Mapping[str, Any], keys: str, report: Callable[[], Report]) -> None:
         self._settings, self._report, self._hosts = settings, report, settings.get("hosts", {})
-        self._key = key_of(settings["name"], key) if self._hosts else key
-        self._keys = {name: key_of(name, key) for name in self._hosts}
+        self._given = ""
+        self._keys: dict[str, list[str]] = {}
+        self.use(keys)
         self._owners = {address: name for name, own in self._hosts.items() for address in own["addresses"].values()}
         self._sockets = {network: self._bound(address) for network, address in settings["addresses"].items()}
         self._heard = dict.fromkeys(self._sockets, time.monotonic())
@@ -65,13 +68,20 @@ class Exchange:
         """By network: whether requests of another host arrive there, compared with the best network."""
         return {network: max(self._heard.values()) - last < ROUNDS for network, last in self._heard.items()}
 
+    def use(self, keys: str) -> None:
+        """Takes this host's keys, one in each line. Without any, as from a broken disk, the present ones stay."""
+        if keys != self._given and (lines := keys.split()):
+            own = self._settings["name"]
+            derived = {name: [key_of(name, each) for each in lines] for name in (own, *self._hosts)}
+            self._given, self._keys = keys, derived if self._hosts else {own: lines}
+
     def ask(self, routers: Mapping[str, list[str]] | None) -> None:
         """Begins a round of a controller."""
         self._nonces.append(os.urandom(12).hex())
         body = REQUEST + _packed([self._nonces[-1], routers])
         for name, host in self._hosts.items():
             for network in host["addresses"].keys() & self._sockets.keys():
-                self._send(network, host["addresses"][network], body, self._keys[name])
+                self._send(network, host["addresses"][network], body, name)
 
     def announce(self) -> None:
         """Answers the last requests again, after an urgent change."""
@@ -91,8 +101,8 @@ class Exchange:
         is_request = body.startswith(REQUEST)
         if sender not in (self._settings["controllers"] if is_request else self._owners):
             return
-        key = self._key if is_request else self._keys[self._owners[sender]]
-        if not hmac.compare_digest(signature, hmac.digest(key.encode(), body, "sha256")):
+        keys = self._keys[self._settings["name"] if is_request else self._owners[sender]]
+        if not any(hmac.compare_digest(signature, hmac.digest(each.encode(), body, "sha256")) for each in keys):
             return
         nonce, content = json.loads(zlib.decompressobj().decompress(body[1:], LARGEST))
         if is_request:
@@ -105,10 +115,11 @@ class Exchange:
             self._answers[self._owners[sender]] = nonce, content
 
     def _answer(self, network: str, address: str) -> None:
-        self._send(network, address, ANSWER + _packed([self._askers[network, address], self._report()]), self._key)
+        body = ANSWER + _packed([self._askers[network, address], self._report()])
+        self._send(network, address, body, self._settings["name"])
 
-    def _send(self, network: str, address: str, body: bytes, key: str) -> None:
-        packet = hmac.digest(key.encode(), body, "sha256") + body
+    def _send(self, network: str, address: str, body: bytes, key_owner: str) -> None:
+        packet = hmac.digest(self._keys[key_owner][0].encode(), body, "sha256") + body
         with contextlib.suppress(OSError):
             self._sockets[network].sendto(packet, socket.MSG_DONTWAIT, (address, self._settings["port"]))
 

@@ -9,6 +9,7 @@ upgrade           installs package updates
 network_caches    makes Nova read the addresses of servers from Neutron again
 own_files         removes a site's own files that have left its folder
 keys              writes and removes Keystone's keys
+cookie            gives a running broker a new Erlang cookie
 lease.sh          takes and releases the cluster's lock
 environment       runs a command with secrets in environment variables
 """

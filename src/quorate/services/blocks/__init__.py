@@ -11,6 +11,7 @@ sizes                  caches, workers and connections for the number of compute
 agents                 files of the resource agents, and settings for the units that they start
 node_programs          the package with Quorate's programs, and the files that start them
 own_settings           the rules for own settings of all services
+accepted_keys          both values of a secret during its rotation
 fingerprints           keeps `apply` from replacing a key of stored data
 ceph                   clients of a site's Ceph
 external_stores        what images and volumes on external stores have in common

@@ -34,7 +34,7 @@ REQUEST = Request(cluster=frozenset({"links"}), files=frozenset({KEY})) | marks.
 BY_HAND = (
     f"{' '.join(WITHOUT_SYSV)} systemctl disable --now {' '.join(DAEMONS)}; rm -rf {KEY} "
     f"{' '.join(path for paths in leftovers.WITH.values() for path in paths)} "
-    "/etc/quorate/backup /etc/quorate/bmc /etc/quorate/tls /etc/quorate/uwsgi "
+    "/etc/quorate/accepted /etc/quorate/backup /etc/quorate/bmc /etc/quorate/tls /etc/quorate/uwsgi "
     "/etc/rabbitmq/conf.d/quorate-account.conf $(grep -ls /usr/lib/quorate/ /etc/drbd.d/*.res) "
     "$(grep -ls '^# Written by Quorate ' /etc/*/*.conf /etc/openstack-dashboard/local_settings.py)"
 )

@@ -48,3 +48,15 @@ def test_the_key_of_another_host_works_in_neither_direction(pair):
     node.announce()
     controller.listen(0.3)
     assert not controller.reports and not node.routers
+
+
+@pytest.mark.parametrize("own", range(4))
+@pytest.mark.parametrize("other", range(4))
+def test_hosts_at_neighbouring_stages_of_a_rotation_hear_each_other(pair, own, other):
+    stages = (("k", "k"), ("k", "new"), ("new", "k"), ("new", "new"))
+    controller, node = pair(key_of("cmp", "k"))
+    controller.use("\n".join(stages[own]))
+    node.use("\n".join(key_of("cmp", each) for each in stages[other]))
+    node.use("")  # the file can't be read
+    talk(controller, node)
+    assert bool(controller.reports) == (abs(own - other) <= 1)

@@ -12,7 +12,7 @@ import os
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches.corrections import dead_consoles, neutron_retries
+from quorate.node.patches.corrections import dead_consoles, metadata_secrets, neutron_retries
 from quorate.node.patches.safety import failed_cells, fenced_nodes
 from quorate.node.patches.savings import server_lists, warm_start
 from quorate.node.patches.targets import install
@@ -33,6 +33,8 @@ install(dead_consoles, neutron_retries, failed_cells, fenced_nodes.guard_evacuat
 if os.environ["QUORATE_NOVA_API"].endswith("osapi_compute"):
     install(server_lists)
     warm_start.prepare("nova")
+else:
+    install(metadata_secrets)
 uwsgi: Any = import_module("uwsgi")
 share = uwsgi.post_fork_hook  # `quorate.node.patches.savings.shared_memory`
 uwsgi.post_fork_hook = separate
