@@ -35,7 +35,7 @@ from quorate.steps.host import clocks, own_settings, paths, programs, users
 from quorate.steps.host.files import WriteFile, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
-from quorate.steps.pacemaker import balancing, managed, restarts
+from quorate.steps.pacemaker import balancing, corosync_key, managed, restarts
 from quorate.steps.pacemaker.agents import ExchangeAgents
 from quorate.steps.pacemaker.cluster import (
     VALIDATORS,
@@ -73,6 +73,7 @@ def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
         *users.steps(design.volumes),
         *of_hosts,
         CheckFenceDevices.before(of_hosts, design),
+        corosync_key.step(names, secret),
         *_broker_steps(design, secret),
         *_ovn_steps(design),
         *(Initialise(volume) for volume in design.volumes),
