@@ -123,7 +123,10 @@ def test_the_dashboard_keeps_its_monitors_and_middleware(monkeypatch):
     whole = cloud("dashboard", {"ALLOWED_HOSTS": ["example.org"], "MIDDLEWARE": ["own"], "HORIZON_CONFIG": {"b": 2}})
     exec(written(whole, verified(whole)[0].path).replace('a$b "c"', ""), found := {})
     assert found["ALLOWED_HOSTS"] == ["example.org", "127.0.0.1", str(whole.front.ip)]
-    assert (found["MIDDLEWARE"], found["HORIZON_CONFIG"]) == (["usual", "own"], {"a": 1, "b": 2, "disable_password_reveal": True})
+    assert (found["MIDDLEWARE"], found["HORIZON_CONFIG"]) == (
+        ["usual", "own", "quorate_uploads.middleware"],
+        {"a": 1, "b": 2, "disable_password_reveal": True},
+    )
 
 
 def test_a_host_refuses_only_wrong_values_that_are_new(tmp_path):

@@ -287,7 +287,7 @@ def test_the_dashboard_reads_its_own_settings() -> None:
     assert work_out(whole).problems == ()
     text = written(whole, "/etc/openstack-dashboard/local_settings.py")
     found: dict[str, Any] = {}
-    exec(text.partition("LOGGING = ")[2].partition("\n}\n")[2], found)
+    exec(text.partition("LOGGING = ")[2].partition("\n}\n")[2].partition("\nfrom ")[0], found)
     assert found["SESSION_TIMEOUT"] == 72
     assert found["SITE_BRANDING"] == "O'N"
     assert found["OPENSTACK_NEUTRON_NETWORK"] == {"enable_router": False}
