@@ -212,7 +212,8 @@ def configuration(host: str, cluster: Cluster, backends: tuple[Backend, ...], se
     most = sum(map(int, re.findall(r"^ +maxconn (\d+)$", services, re.MULTILINE))) + RESERVED_CONNECTIONS
     scripts = f"    setenv QUORATE_CONNECT {_connect_timeout(cluster)}\n    lua-load {END}\n" if backends else ""
     scripts += f"    lua-load {limits.ADMIT}\n" if backends else ""
-    scripts += f"    lua-load-per-thread {HOLD}\n" if _any_moves(backends) else ""
+    # Not per thread: in HAProxy 2.6, all actions of a request must share one state.
+    scripts += f"    lua-load {HOLD}\n" if _any_moves(backends) else ""
     return f"{_general(most)}{scripts}{_defaults(cluster)}{_statistics(host, cluster)}{services}"
 
 
