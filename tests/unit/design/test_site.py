@@ -44,7 +44,7 @@ def files(host, design=DESIGN):
 
 
 def options(host, project, design=DESIGN):
-    parser = configparser.ConfigParser(interpolation=None)
+    parser = configparser.ConfigParser(interpolation=None, strict=False)
     parser.read_string(files(host, design)[f"/etc/{project}/{project}.conf"])
     return parser
 

@@ -14,8 +14,8 @@ from quorate.services.parts import Clone, File, Location, Order, Part, Primitive
 WAYS = ["quorum", "drbd"]
 
 
-def built(way: str) -> tuple[Messaging, Cluster, Part]:
-    text = f"cluster: lab\nnodes: [ctl1, ctl2, ctl3, ctl4]\nservices: {{messaging: {{replicated_by: {way}}}}}\n"
+def built(way: str, others: str = "") -> tuple[Messaging, Cluster, Part]:
+    text = f"cluster: lab\nnodes: [ctl1, ctl2, ctl3, ctl4]\nservices: {{messaging: {{replicated_by: {way}}}{others}}}\n"
     cluster = load(text.encode(), "lab.yaml")
     service = cluster.services.messaging
     assert service
@@ -160,13 +160,13 @@ def test_the_time_outs_of_agent_pacemaker_and_systemd_fit_together(way: str) -> 
     [("quorum", ["{0}", "{1}", "{2}"]), ("drbd", ["{vip}"])],
 )
 def test_services_have_the_addresses_of_all_brokers(way: str, hosts: list[str]) -> None:
-    service, cluster, part = built(way)
+    service, cluster, part = built(way, ", database: , identity: , network: ")
     addresses = [str(cluster.internal_address(host)) for host in service.on]
     expected = [each.format(*addresses, vip=service.vip.ip if service.vip else "") for each in hosts]
-    pieces = messaging.transport(cluster)
-    assert Secret("messaging-openstack") in pieces
+    pieces = messaging.transport("network", cluster)
+    assert Secret("messaging-network") in pieces
     first = "".join(each if isinstance(each, str) else "SECRET" for each in pieces).splitlines()[0]
-    url = ",".join(f"openstack:SECRET@{address}:5671" for address in expected)
+    url = ",".join(f"neutron-SECRET:SECRET@{address}:5671" for address in expected)
     assert first == f"transport_url = rabbit://{url}/"
     (served,) = part.services
     assert [str(each) for each in served.addresses] == expected

@@ -41,6 +41,7 @@ class Rule:
 
 
 _OWNER, _READER = "rule:admin_or_owner", "role:reader and project_id:%(project_id)s"
+_BARRED, _HOLDER = f"and not {ON_COMPUTE_NODES}", "user_id:%(target.credential.user_id)s"
 _VOLUME_ADMIN = "is_admin:True or (role:admin and is_admin_project:True)"
 _IMAGE = "rule:context_is_admin or (role:{} and {})".format
 _OWN = "project_id:%(project_id)s"
@@ -50,16 +51,12 @@ _VISIBLE = f"({_OWN} or project_id:%(member_id)s or " + "{})".format(
 
 RULES = {
     "keystone": {
-        name: Rule(default, change=f"and not {ON_COMPUTE_NODES}")
-        for name, default in {
-            "admin_required": "role:admin or is_admin:1",
-            # These would pass a token's roles on, or outlast a change of the password.
-            "identity:create_trust": "user_id:%(target.trust.trustor_user_id)s",
-            "identity:create_application_credential": "user_id:%(user_id)s",
-            "identity:create_credential": "rule:admin_required or user_id:%(target.credential.user_id)s",
-            "identity:ec2_create_credential": "rule:admin_required or "
-            "(role:member and user_id:%(target.credential.user_id)s)",
-        }.items()
+        "admin_required": Rule("role:admin or is_admin:1", change=_BARRED),
+        # These would pass a token's roles on, or outlast a change of the password.
+        "identity:create_trust": Rule("user_id:%(target.trust.trustor_user_id)s", change=_BARRED),
+        "identity:create_application_credential": Rule("user_id:%(user_id)s", change=_BARRED),
+        "identity:create_credential": Rule(f"rule:admin_required or {_HOLDER}", change=_BARRED),
+        "identity:ec2_create_credential": Rule(f"rule:admin_required or (role:member and {_HOLDER})", _OWNER, _BARRED),
     },
     "neutron": {
         "update_port:device_id": Rule("rule:default"),
@@ -73,7 +70,9 @@ RULES = {
             _OWNER,
         ),
         "get_floatingip": Rule(f"rule:admin_only or ({_READER})", _OWNER),
-        "get_security_group": Rule(f"rule:admin_only or ({_READER}) or rule:shared_security_group", "@"),
+        "get_security_group": Rule(
+            f"rule:admin_only or ({_READER}) or rule:shared_security_group", "rule:regular_user"
+        ),
     },
     # Cinder and Glance find the records of other projects only with `is_admin`. Here it permits nothing else.
     "cinder": {
