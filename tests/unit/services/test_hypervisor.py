@@ -56,6 +56,7 @@ def test_a_second_node_changes_only_the_firewall_and_the_monitor_of_controllers(
 ) -> None:
     monkeypatch.setattr(import_module("quorate.design.health"), "_of_controllers", lambda *_: {})
     monkeypatch.setattr(import_module("quorate.design.firewall"), "_allowed", lambda _listener, _cluster: ())
+    monkeypatch.setattr(import_module("quorate.services.front.limits"), "_own", lambda _cluster: "")
     with_them, without = work_out(cluster()), work_out(WITHOUT)
     assert list(with_them.compute_hosts) == ["cmp1", "cmp2"]
     assert replace(with_them, compute_hosts={}) == replace(without, compute_hosts={})
