@@ -22,10 +22,9 @@ successors own resource agents that replace others in clusters of earlier releas
 """
 
 from quorate.cluster.model import Cluster
-from quorate.design import canary, health, logs, purge, unattended
+from quorate.design import canary, firewall, health, logs, purge, unattended
 from quorate.design.evacuation import compute_devices, recovery
 from quorate.design.fencing import devices, fencing
-from quorate.design.firewall import firewall
 from quorate.design.membership import watchers
 from quorate.design.model import Design, HostDesign
 from quorate.design.monitoring import exporters
@@ -47,7 +46,7 @@ def work_out(cluster: Cluster) -> Design:
     orders = precedence(whole, (each.resource.id for each in fence_devices))
     whole = join([whole, watchers(cluster, whole), health.monitors(cluster, whole), canary.schedule(cluster)])
     whole = join([whole, exporters(cluster, whole, fence_devices)])
-    whole = join([whole, orders, firewall(cluster, whole.listeners)])
+    whole = join([whole, orders, firewall.firewall(cluster, whole.listeners)])
     on_controllers = hypervisor.on_controllers(cluster)
     whole = join([whole, purge.schedule(cluster), unattended.guard(whole, on_controllers), logs.rotation(cluster)])
     return Design(

@@ -9,7 +9,6 @@ Without Heat's CloudFormation API, servers report to its own API.
 import json
 
 from quorate.cluster.model import Cluster, Orchestration
-from quorate.node.patches.corrections import template_sources
 from quorate.services import openstack
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
@@ -17,6 +16,8 @@ from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings
 from quorate.services.parts import Account, File, Part, Secret
 
+SOURCES = "/etc/heat/quorate-sources.json"
+"""For `quorate.node.patches.corrections.template_sources`."""
 NAME = "orchestration"
 PORT = 8004
 CONFIG = "/etc/heat/heat.conf"
@@ -51,7 +52,7 @@ def blueprint(orchestration: Orchestration, cluster: Cluster) -> Part:
             ),
         ),
         files=(
-            File(template_sources.RULES, (sources(orchestration, cluster),)),
+            File(SOURCES, (sources(orchestration, cluster),)),
             launcher(API, "patches/launchers/stack_api", restarts=("heat-api.service",)),
             launcher(ENGINE, "patches/launchers/stack_engine", restarts=("heat-engine.service", "heat-api.service")),
         ),

@@ -27,7 +27,8 @@ from quorate.services.parts import Account
 from quorate.steps.data import caches, databases
 from quorate.steps.step import ClusterStep, Phase, View
 
-ROUNDS = 210_000
+ROUNDS = 25_000
+"""Keystone's default."""
 MARGIN = 3
 """Seconds for logins in progress, and again for the difference between clocks."""
 
@@ -93,7 +94,7 @@ class SetSecondPasswords(ClusterStep):
                 second = sql.second_passwords.get((used.name, used.domain))
                 if used == other and second:
                     ended.append(used)
-                elif used != other and second not in map(password_hash, (other, used)):
+                elif used != other and second not in (password_hash(other), password_hash(used)):
                     new.append(other)
         return new, ended
 
