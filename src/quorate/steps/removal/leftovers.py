@@ -57,6 +57,7 @@ PLACES = frozenset(
         "/etc/rabbitmq/conf.d/quorate-*.conf",
         "/etc/openstack-dashboard/local_settings.py",
         "/etc/*/*.conf",
+        "/etc/*/quorate.d/*.yaml",
         hypervisor.METADATA_CONFIG,
         hypervisor.CONTROLLER_CONFIG,
         f"{DRBD_FOLDER}*.res",
