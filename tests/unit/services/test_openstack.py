@@ -23,6 +23,7 @@ from quorate.services.parts import Order, Reach, Secret
 from quorate.services.registry import CACHE_USERS
 
 from .blueprints import ALL, clones, part, text
+from .test_hypervisor import cluster as with_compute_nodes
 
 
 def values(unit: str, name: str) -> list[str]:
@@ -31,8 +32,8 @@ def values(unit: str, name: str) -> list[str]:
 
 
 def units_of(name: str, cluster: Cluster) -> dict[str, str]:
-    """The unit files of a service by name."""
-    files = part(name, cluster).files["ctl1"]
+    """The unit files of a service's OpenStack programs by name."""
+    files = (file for file in part(name, cluster).files["ctl1"] if not file.path.endswith(network.ovn.RECONNECT))
     return {file.path.rpartition("/")[2]: text(file) for file in files if file.path.endswith(".service")}
 
 
@@ -76,7 +77,7 @@ def test_only_pacemaker_starts_its_programs(whole: Cluster, name: str) -> None:
             written = files[f"/etc/systemd/system/{worker}"]
             assert values(written, "PartOf") == values(written, "After") == [first]
             assert worker in values(files[f"/etc/systemd/system/{first}"], "Upholds")
-        assert units | beside.keys() == {path.rpartition("/")[2] for path in files if path.endswith(".service")}
+        assert units | beside.keys() == units_of(name, whole).keys()
 
 
 @pytest.mark.parametrize("name", ALL)
@@ -458,7 +459,8 @@ def test_the_table_of_ports_in_the_docs_is_complete(whole: Cluster) -> None:
     networks = {"public": ProviderNetwork(name="public", nic="eno2", on=("ctl1", "ctl2"))}
     network = whole.services.network.model_copy(update={"provider_networks": networks})
     services = whole.services.model_copy(update={"network": network, "object_store": ObjectStore(gateways=())})
-    whole = whole.model_copy(update={"services": services})
+    compute_nodes = with_compute_nodes().compute_nodes
+    whole = whole.model_copy(update={"services": services, "compute_nodes": compute_nodes})
     listeners = {port_of(each) for host in work_out(whole).hosts.values() for each in host.listeners}
     wider = {(port.number, port.process) for port in listeners if port.reach is not Reach.HOST}
     assert set(documented()) == {
