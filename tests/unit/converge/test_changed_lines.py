@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from quorate.converge.changed_lines import compare
+from quorate.services.messaging.accounts import Suffix
 from quorate.services.parts import Secret
 from quorate.site import Site
 from quorate.steps.host.files import write
@@ -43,5 +44,6 @@ def test_all_secrets_of_a_site_change(example):
             old, new = ([each.spell(secrets(age)(each.name)) for each in pieces] for age in (0, 1))
             before, after = (write(host.name, file, secrets(age)).content for age in (0, 1))
             shown += compare(before.decode(), after, new, is_public=bool(file.mode & 4))
-            assert not [each for each in old + new if each.decode()[2:14] in str(shown)], file.path
+            hidden = [each for each, piece in zip(old + new, 2 * pieces, strict=True) if not isinstance(piece, Suffix)]
+            assert not [each for each in hidden if each.decode()[2:14] in str(shown)], file.path
     assert "- connection = ***" in shown

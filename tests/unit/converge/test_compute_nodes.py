@@ -47,7 +47,7 @@ class World:
         self.off: set[str] = set()
         self.silent: set[str] = set()
         """Where nova-compute starts, but never registers itself."""
-        self.texts, self.domains = {}, {}
+        self.texts, self.domains, self.users = {}, {}, {}
         self.database = True
         self.hypervisors: dict[str, bool] = {}
         self.mapped: frozenset[str] = frozenset()
@@ -60,14 +60,14 @@ class World:
         return dataclasses.replace(self.states[name], lines=lines)
 
     async def inspect_hosts(self, _hosts: Hosts, requests: Mapping[str, Request]) -> dict[str, HostState | HostError]:
-        assert all(request.hypervisors for request in requests.values())
+        assert all(request.hypervisors or request.broker for request in requests.values())
         reported = {name: str(name in self.silent or time.monotonic()) for name in self.hypervisors}
         sql = (
             SqlState(hypervisors=dict(self.hypervisors), mapped=self.mapped, reported=reported)
             if self.database
             else None
         )
-        return {"ctl1": HostError("off"), "ctl2": HostState("ctl2", sql=sql)}
+        return {"ctl1": HostError("off"), "ctl2": HostState("ctl2", sql=sql, broker_users=self.users)}
 
     async def host(self, name: str) -> "Machine":
         return Machine(self, name)
@@ -97,6 +97,9 @@ class Machine:
     async def run(self, *argv: str, **_: object) -> Answer:
         if argv[0] == "virsh":
             return Answer(0, self.world.domains.get(self.name, ""), "", 0.0)
+        if argv[0] == "erl_call":
+            self.world.users = {}
+            return Answer(0, "{ok, done}", "", 0.0)
         if argv[0] == "nova-manage":
             self.world.mapped |= self.world.hypervisors.keys()
         elif argv[0] == "apt-get":
@@ -157,6 +160,15 @@ def test_a_compute_node_that_is_off_is_named_and_delays_no_other(world: World) -
     world.off = set()
     assert apply(world).failures == {}
     assert states(world) == {"cmp1": UP, "cmp2": UP}
+
+
+def test_the_old_broker_account_stays_for_a_node_that_is_off(world: World) -> None:
+    world.off, world.users = {"cmp1"}, {"nova-compute-0123abcd": ""}
+    assert "RabbitMQ keeps nova-compute-0123abcd" in apply(world).notices[-1]
+    assert world.users
+    world.off = set()
+    apply(world)
+    assert not world.users
 
 
 def test_an_obstacle_prevents_changes_on_this_host_alone(world: World) -> None:

@@ -79,7 +79,7 @@ def test_nova_compute_gets_no_database() -> None:
     assert conf.get("DEFAULT", "my_ip") == "10.20.0.101"
     assert conf.get("DEFAULT", "transport_url").count("@") == 3
     for section in ("placement", "neutron", "cinder", "service_user"):
-        assert conf.get(section, "username") == "nova"
+        assert conf.get(section, "username") == "nova-compute"
 
 
 def test_own_settings_of_compute_apply_to_compute_nodes() -> None:
