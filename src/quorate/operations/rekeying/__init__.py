@@ -21,7 +21,7 @@ from quorate.steps.data.databases import wait_for_server
 EFFECTS: dict[str, str] = {
     "compute-metadata": "Servers get no metadata while the agent on their compute node restarts.",
     AUTHKEY: "Clients notice nothing. The keys of the health monitors change with it.",
-    cookie.SECRET: "The brokers restart one at a time, and services reconnect. You restart a single broker yourself.",
+    cookie.SECRET: "The brokers restart one at a time, and services reconnect.",
     dashboard.KEY: "Users of the dashboard must log in again.",
     openid.COOKIE_KEY: "A login through OpenID Connect that is in progress fails, and must be repeated.",
     derived.BASE: "New backups need the new key: copy it to a safe place. Older backups stay readable.",
