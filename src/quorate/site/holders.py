@@ -40,6 +40,8 @@ def named_in(files: Iterable[File]) -> set[str]:
 def everything(site: Site) -> set[str]:
     """All secrets and CAs of a site."""
     names = named_in(file for host in site.design.all_hosts.values() for file in host.files)
+    if site.secrets.path(derived.BASE).exists():  # without a schedule, the design lacks it
+        names.add(derived.BASE)
     return {source(site, name) for name in (*names, *site.secret_names())} - {health.SECRET}
 
 
