@@ -15,7 +15,7 @@ from quorate.progress import Progress, Say
 from quorate.reconcile import restored_accounts
 from quorate.services import SERVICES
 from quorate.services.declaration import Restored
-from quorate.steps.data import caches, databases, identity
+from quorate.steps.data import caches, databases, identity, second_passwords
 
 
 async def reconcile(
@@ -56,6 +56,6 @@ async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], by
     answers = await inspect_hosts(hosts, requests)
     raise_any([answers[host.name]])  # others may be off
     view = states_of(answers)
-    for step in steps:
+    for step in (*steps, second_passwords.step(design, secret)):
         if step.differs(view):
             await run(step, hosts, view, say)
