@@ -31,7 +31,14 @@ nav:
       - load-balancers.md
       - encrypted-volumes.md
       - settings.md
+  - Secure:
       - secrets.md
+      - rotate.md
+      - limits.md
+      - audit-trail.md
+      - service-accounts.md
+      - compute-certificates.md
+      - checklists.md
   - Maintain:
       - maintenance.md
       - backup.md

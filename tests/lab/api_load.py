@@ -1,6 +1,6 @@
 """Uses the APIs without retries until its standard input closes; a program for the lab's network.
 
-It prints a line when it begins, and JSON at the end.
+It prints a line when it begins, and JSON at the end. Optional arguments are a user and a password.
 """
 
 import json
@@ -22,8 +22,12 @@ READS = {
 
 if __name__ == "__main__":
     cloud, seconds, failures = openstack.connect(api_timeout=60), [], []
-    requests = [("GET", Adapter.get_endpoint(getattr(cloud, name)).rstrip("/") + path) for name, path in READS.items()]
-    requests.append(("PUT", f"{requests[2][1]}/{cloud.network.find_network('first').id}"))
+    if sys.argv[1:]:
+        cloud = cloud.connect_as(username=sys.argv[1], password=sys.argv[2])
+    reads = READS if cloud.has_service("network") else {"identity": READS["identity"]}
+    requests = [("GET", Adapter.get_endpoint(getattr(cloud, name)).rstrip("/") + path) for name, path in reads.items()]
+    if "network" in reads:
+        requests.append(("PUT", f"{requests[2][1]}/{cloud.network.find_network('first').id}"))
     print("ready", flush=True)
     while not select.select([sys.stdin], [], [], 0.5)[0]:
         (method, url), began = requests[len(seconds) % len(requests)], time.monotonic()

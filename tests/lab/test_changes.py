@@ -32,8 +32,9 @@ def cloud(reference):
 
 
 @contextlib.contextmanager
-def under_load(site):
-    command, pipes = site.python("-m", "tests.lab.api_load"), {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+def under_load(site, *login):
+    command = site.python("-m", "tests.lab.api_load", *login)
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
     with subprocess.Popen(command, cwd=EXAMPLES.parent, **pipes) as client:
         assert client.stdout.readline()
         try:

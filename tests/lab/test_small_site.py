@@ -14,10 +14,14 @@ from quorate.cluster.loading import load
 from quorate.cluster.twins.twin import twin
 from quorate.credentials.secrets import Secrets
 from quorate.lab import Lab
+from quorate.services.database import mariadb
 from tests.certificates import hand_in_public
 
 from . import directory
 from .conftest import EXAMPLES, Site, await_that, lab
+from .rotating import own_user, rotate_with_a_kill
+from .test_certificates import listener, opened
+from .test_changes import under_load
 from .test_total_loss import openstack
 
 FIRST, SECOND, THIRD = NODES = [f"ctl{number}.example.org" for number in (1, 2, 3)]
@@ -133,6 +137,27 @@ def test_a_user_from_ldap_logs_in(small: Site, tmp_path: Path) -> None:
         login = ("--os-username", directory.USER, "--os-password", directory.PASSWORD, "--os-user-domain-name", "corp")
         user = openstack(small, *login, "token", "issue", "-f", "value", "-c", "user_id")
         assert openstack(small, "user", "show", "-f", "value", "-c", "name", user) == directory.USER
+
+
+LOG_IN = """
+import openstack, pathlib, sys
+openstack.connect().connect_as(password=pathlib.Path(sys.argv[1]).read_text()).authorize()
+"""
+
+
+def test_all_secrets_are_rotated_without_a_failed_request_despite_a_kill(small: Site, tmp_path: Path) -> None:
+    old = shutil.copytree(small.state / "secrets", tmp_path / "secrets")
+    small.on(FIRST, "cp", mariadb.CERTIFICATE, "/root/old.pem")
+    with under_load(small, *own_user(small)):
+        rotate_with_a_kill(small, r"Stage 2 .*identity-api-clone restarted")
+    same = {
+        each.name for each in old.iterdir() if each.read_bytes() == (small.state / "secrets" / each.name).read_bytes()
+    }
+    assert all(name.startswith(("bmc-", "ca-", "fence-", "settings-")) for name in same)
+    login = subprocess.run(small.python("-c", LOG_IN, old / "identity-admin"), capture_output=True, check=False)
+    assert b"HTTP 401" in login.stderr
+    galera = {node: listener(small, node, 4567) for node in NODES}
+    assert opened(small, FIRST, ["/root/old.pem", mariadb.CERTIFICATE], galera) == [[], NODES]
 
 
 def test_both_addresses_fail_over(small: Site) -> None:

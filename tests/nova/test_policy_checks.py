@@ -20,7 +20,7 @@ class Older(policy.Check):
 class PolicyChecks(unittest.TestCase):
     def test_decisions_stay_and_no_signature_is_read_twice(self):
         rules = {"owner": "project_id:%(owner)s", "get": "role:admin or (rule:owner and not older:hidden)"}
-        enforcer = policy.Enforcer(cfg.ConfigOpts(), rules=policy.Rules.from_dict(rules), use_conf=False)
+        enforcer = policy.Enforcer(cfg.ConfigOpts(), "none", policy.Rules.from_dict(rules), use_conf=False)
 
         def decisions():
             return [

@@ -43,3 +43,10 @@ def test_the_cluster_file_of_the_tutorial_loads():
 
 def test_the_reference_has_the_help_of_all_commands():
     assert (ROOT / "docs/commands.md").read_text() == reference.page(), "its first lines have the command to run"
+
+
+def test_each_claim_about_security_names_a_test():
+    _, _, *rows = re.findall(r"(?m)^\|.*\|(.*)\|$", (ROOT / "SECURITY.md").read_text())
+    for row in rows:
+        assert (links := re.findall(r"\[(\w+)]\((.+?)\)", row))
+        assert all(name in path or re.search(rf"def test_\w*{name}", (ROOT / path).read_text()) for name, path in links)

@@ -9,5 +9,6 @@ handover      lets a node decrypt a single file of a backup
 derived       values for scheduled backups, derived from secrets
 authority     the site's certificate authority, and the certificates that it issues
 internal      the same for connections between the cluster's own programs
+consoles      the CA of the servers' consoles, with its revocation lists
 certificates  reads certificates and keys, and checks them before a host gets them
 """

@@ -113,7 +113,7 @@ def test_keys_of_older_backups_are_kept(site):
         old.insert(0, site.secret("backup-key"))
         for stage in sorted([*Stage, *Stage]):
             state.prepare(site, Rotation(("backup-key",), stage))
-    assert site.secret("retired-backup-key").split() == old
+    assert site.secrets.retired("backup-key") == old
     assert site.secret("backup-key") not in old
 
 

@@ -45,6 +45,8 @@ def rotate(
     _list(LEFT, chosen.left)
     for node in sorted({*(nodes or ())} & {*site.cluster.all_hosts}):
         terminal.note(f"Warning: {node} gets the new secrets. After a break-in, remove or reinstall it first.")
+    if nodes and chosen != choice.choose(site, (), (), everything=True):
+        terminal.note("After a break-in, use --all: an intruder on a compute node can get further secrets from Nova.")
     if dry_run or not rotation.names:
         return
 
