@@ -30,6 +30,18 @@ def answers(place):
     return True
 print(*(place for place, does in zip(sys.argv[1:], ThreadPoolExecutor(50).map(answers, sys.argv[1:])) if does))
 """
+AS_A_DRILL = """
+import asyncio, pathlib, subprocess, sys, types
+from quorate.drill.run.broker_access import opened
+from quorate.progress import Silent
+from quorate.site import Site
+async def main(site):
+    async with site.hosts() as hosts:
+        drill = types.SimpleNamespace(cluster=site.cluster, design=site.design, hosts=hosts)
+        async with opened(drill, ["messaging"], Silent()):
+            subprocess.run([sys.executable, "-c", *sys.argv[2:]], check=True)
+asyncio.run(main(Site.open(pathlib.Path(sys.argv[1]))))
+"""
 DASHBOARD = """
 import openstack, requests, sys
 cloud, browser, url = openstack.connect(), requests.Session(), f"https://{sys.argv[1]}"
@@ -93,6 +105,13 @@ def test_another_host_reaches_no_broker_and_only_ssh_of_compute_nodes(reference:
         places += [f"{own}:{port}" for port in ports - {cluster.metrics_port} | {49152}]
     assert outside(reference, OPEN, *places).split() == [each for each in places if each.endswith(":22")]
     assert reference.on("ctl1", "python3", "-c", OPEN, *places).split() == places
+
+
+@pytest.mark.long
+def test_the_brokers_admit_a_drill_until_it_ends(reference: Site) -> None:
+    brokers = [f"10.20.0.{number}:5671" for number in (11, 12, 13)]
+    assert outside(reference, AS_A_DRILL, reference.file, OPEN, *brokers).split() == brokers
+    assert not outside(reference, OPEN, *brokers).split()
 
 
 @pytest.mark.long
