@@ -25,8 +25,13 @@ INSTALLED = {
     "keystone/models/token_model.py": "class TokenModel:\n    def _get_project_roles(self): pass",
     "keystone/token/provider.py": (
         "class Manager:\n    def _validate_token(self, token_id): pass\n    def check_revocation(self, token): pass"
+        "\n    def issue_token(self, user_id): pass"
     ),
+    "keystone/api/_shared/authentication.py": "def authenticate_for_token(auth): pass",
+    "keystone/server/flask/request_processing/middleware/auth_context.py": "class AuthContextMiddleware: pass",
     "keystone/token/providers/fernet/core.py": "class Provider:\n    def validate_token(self, token_id): pass",
+    "keystone/identity/backends/sql_model.py": "class LocalUser: passwords = 0\nclass Password: expires_at_int = 0",
+    "keystone/identity/backends/sql.py": "class Identity:\n    def _check_password(self, password, user_ref): pass",
     "kombu/__init__.py": "",
     "kombu/connection.py": "class Connection:\n    def _ensure_connection(self, errback, timeout): pass",
 }

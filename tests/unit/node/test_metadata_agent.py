@@ -46,6 +46,7 @@ def test_the_proxy_s_headers_are_final(tmp_path):
             f"global\nmaxconn 9\nlisten proxy\nmode http\noption forwardfor\nbind fd@{front.fileno()}\n"
             f"server agent 127.0.0.1:{agent.getsockname()[1]}" + RULES % {"res_type": "Network", "res_id": "own"}
         )
+        front.setblocking(False)  # HAProxy would hang in its second accept(2)
         agent.settimeout(60)
         with subprocess.Popen(["haproxy", "-q", "-f", tmp_path / "proxy"], pass_fds=[front.fileno()]) as proxy:
             client = http.client.HTTPConnection(*front.getsockname())
