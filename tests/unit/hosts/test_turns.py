@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+from unittest.mock import AsyncMock
 
 import asyncssh
 import pytest
@@ -58,7 +59,8 @@ async def counted(folder, config=""):
 
 
 @runs
-async def test_each_compute_node_gets_its_turn(tmp_path, cloud):
+async def test_each_compute_node_gets_its_turn(tmp_path, cloud, monkeypatch):
+    monkeypatch.setattr("quorate.converge.compute_nodes.inspect_hosts", AsyncMock(return_value={}))  # controllers
     async with counted(tmp_path) as (hosts, counts):
         nodes = ComputeNodes(*cloud, secret, hosts)
         for result in (await nodes.plan(), await nodes.apply(Silent())):
