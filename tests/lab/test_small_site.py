@@ -145,19 +145,38 @@ openstack.connect().connect_as(password=pathlib.Path(sys.argv[1]).read_text()).a
 """
 
 
-def test_all_secrets_are_rotated_without_a_failed_request_despite_a_kill(small: Site, tmp_path: Path) -> None:
-    old = shutil.copytree(small.state / "secrets", tmp_path / "secrets")
+@pytest.fixture(scope="module")
+def old(small: Site, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The secrets of the only backup. A rotation has replaced them."""
+    openstack(small, "credential", "create", "admin", "stored")
+    small.quorate("backup")
+    old = shutil.copytree(small.state / "secrets", tmp_path_factory.mktemp("old") / "secrets")
     small.on(FIRST, "cp", mariadb.CERTIFICATE, "/root/old.pem")
     with under_load(small, *own_user(small)):
         rotate_with_a_kill(small, r"Stage 2 .*identity-api-clone restarted")
+    return old
+
+
+def assert_is_rejected(site: Site, password: Path) -> None:
+    assert b"HTTP 401" in subprocess.run(site.python("-c", LOG_IN, password), capture_output=True, check=False).stderr
+
+
+def test_all_secrets_are_rotated_without_a_failed_request_despite_a_kill(small: Site, old: Path) -> None:
     same = {
         each.name for each in old.iterdir() if each.read_bytes() == (small.state / "secrets" / each.name).read_bytes()
     }
     assert all(name.startswith(("bmc-", "ca-", "fence-", "settings-")) for name in same)
-    login = subprocess.run(small.python("-c", LOG_IN, old / "identity-admin"), capture_output=True, check=False)
-    assert b"HTTP 401" in login.stderr
+    assert_is_rejected(small, old / "identity-admin")
     galera = {node: listener(small, node, 4567) for node in NODES}
     assert opened(small, FIRST, ["/root/old.pem", mariadb.CERTIFICATE], galera) == [[], NODES]
+
+
+@pytest.mark.long
+def test_a_backup_from_before_a_rotation_is_restored_with_the_new_passwords(small: Site, old: Path) -> None:
+    small.quorate("restore", "--yes")
+    assert "load" not in openstack(small, "user", "list")
+    assert "stored" in openstack(small, "credential", "list")
+    assert_is_rejected(small, old / "identity-admin")
 
 
 def test_both_addresses_fail_over(small: Site) -> None:
