@@ -24,11 +24,8 @@ def logins(member):
     """Prints the member's name, and this program's address."""
     with requests.Session() as browser:
         browser.trust_env, browser.verify = False, member.admin.session.verify
-        browser.headers |= {
-            "Forwarded": "for=192.0.2.1",
-            "X-Forwarded-For": "192.0.2.1",
-            "X_Forwarded_For": "192.0.2.1",
-        }
+        browser.headers["Forwarded"] = "for=192.0.2.1"
+        browser.headers["X-Forwarded-For"] = browser.headers["X_Forwarded_For"] = "192.0.2.1"
         user = {"name": f'{member.name}"\nlogin result=ok', "domain": {"id": "default"}, "password": "hidden"}
         auth = {"identity": {"methods": ["password"], "password": {"user": user}}}
         host = urlsplit(member.admin.auth["auth_url"]).hostname
