@@ -13,7 +13,7 @@ After `settings`, wait until the processors are idle: Neutron's workers load OVN
 
 __main__    the command
 population  compute nodes, servers and ports, and the evacuation
-copies      multiplies servers in the database
+copies      multiplies servers and ports in the database
 fake_nodes  the program on the compute nodes
 settings    the compared settings
 timing      runs Rally

@@ -20,7 +20,7 @@ async def run(site: Site, hosts: Hosts, step: str, value: str = "") -> None:
             case "nodes":
                 await population.add_nodes(cloud, hosts, int(value))
             case "ports":
-                await population.add_ports(cloud, int(value))
+                await population.add_ports(cloud, hosts, int(value))
             case "servers":
                 await population.add_servers(cloud, hosts, int(value))
             case "quiet":

@@ -8,7 +8,7 @@ import time
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
-from bench.scale.copies import multiply
+from bench.scale import copies
 
 from quorate.hosts import Hosts
 from quorate.openstack_api.client import Cloud, Object
@@ -36,16 +36,16 @@ async def add_nodes(cloud: Cloud, hosts: Hosts, count: int) -> None:
     await (await hosts.host("ctl1")).run("runuser", "-u", "nova", "nova-manage", "cell_v2", "discover_hosts")
 
 
-async def add_ports(cloud: Cloud, count: int) -> None:
+async def add_ports(cloud: Cloud, hosts: Hosts, count: int) -> None:
     """Ten of them have their own name."""
     network = await cloud.ensure("network", "/v2.0/networks", "network", {"name": NAME}, like=("name",))
     subnet = {"network_id": network["id"], "cidr": "10.99.0.0/16", "ip_version": 4}
     await cloud.ensure("network", "/v2.0/subnets", "subnet", subnet, like=("cidr",))
     await cloud.ask("network", "PUT", f"/v2.0/quotas/{network['project_id']}", 200, json={"quota": {"port": -1}})
-    there = len(await cloud.listed("network", f"/v2.0/ports?fields=id&name={NAME}&name={FEW}", "port"))
-    for number in range(there, count, 10):
-        wanted = [{"network_id": network["id"], "name": NAME if number else FEW}] * 10
-        await cloud.once("network", "POST", "/v2.0/ports", 201, json={"ports": wanted})
+    wanted = [{"network_id": network["id"], "name": FEW}] * 10
+    await cloud.once("network", "POST", "/v2.0/ports", 201, json={"ports": wanted})
+    original, *_ = await cloud.listed("network", f"/v2.0/ports?name={FEW}", "port")
+    await copies.ports(hosts, original["id"], NAME, count - 10)
 
 
 async def add_servers(cloud: Cloud, hosts: Hosts, count: int) -> None:
@@ -55,7 +55,7 @@ async def add_servers(cloud: Cloud, hosts: Hosts, count: int) -> None:
     service = f"/v2.1/os-services/{(await _victim(cloud))[0]['id']}"
     await cloud.ask("compute", "PUT", service, 200, json={"status": "disabled"}, headers=VERSION)
     await _create(cloud, ORIGINALS, NAME)
-    await multiply(hosts, [each["id"] for each in await _servers(cloud, "")], (count - 10) // ORIGINALS - 1)
+    await copies.servers(hosts, [each["id"] for each in await _servers(cloud, "")], (count - 10) // ORIGINALS - 1)
     await _create(cloud, 10, FEW)
     await cloud.ask("compute", "PUT", service, 200, json={"status": "enabled"}, headers=VERSION)
 

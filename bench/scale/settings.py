@@ -13,7 +13,8 @@ from quorate.services.openstack import memcached
 from quorate.site import Site
 
 BEFORE = "4d8e4844"
-PATCHES = ("launchers/identity_api", "launchers/compute_api", "corrections/transactions", "savings/warm_start")
+APIS = ("identity", "compute", "network")
+PATCHES = (*(f"launchers/{each}_api" for each in APIS), "corrections/transactions", "savings/warm_start")
 UNITS = {
     "keystone": "identity",
     "placement-api": "placement",

@@ -9,7 +9,7 @@ from importlib import import_module
 from typing import Any
 
 from quorate.node.patches.corrections import guest_resolvers
-from quorate.node.patches.savings import idle_threads, warm_start
+from quorate.node.patches.savings import idle_threads, policy_checks, warm_start
 from quorate.node.patches.targets import install
 
 callbacks = import_module("neutron_lib.callbacks.registry")
@@ -38,6 +38,6 @@ def connect() -> None:
 
 uwsgi: Any = import_module("uwsgi")
 share = uwsgi.post_fork_hook  # `quorate.node.patches.savings.shared_memory`
-install(guest_resolvers, idle_threads)
+install(guest_resolvers, idle_threads, policy_checks)
 application = server.boot_server(load)
 uwsgi.post_fork_hook = connect
