@@ -26,6 +26,7 @@ INSTALLED = {
     "keystone/token/provider.py": (
         "class Manager:\n    def _validate_token(self, token_id): pass\n    def check_revocation(self, token): pass"
     ),
+    "keystone/server/flask/request_processing/middleware/auth_context.py": "class AuthContextMiddleware: pass",
     "keystone/token/providers/fernet/core.py": "class Provider:\n    def validate_token(self, token_id): pass",
     "kombu/__init__.py": "",
     "kombu/connection.py": "class Connection:\n    def _ensure_connection(self, errback, timeout): pass",

@@ -4,6 +4,7 @@ broker_failover     lets OpenStack's services leave a broker whose host is off
 tls_errors          keeps the failure of one TLS connection away from the others
 transactions        continues a transaction after a failover of the database
 cached_tokens       keeps tokens out of Keystone's cache
+request_state       gives each of Keystone's threads its own state of a request
 neutron_retries     lets Nova repeat requests that Neutron answers with 503
 lost_builds         gives servers whose creation was interrupted the state ERROR
 snapshot_locations  lets Nova register a snapshot that it has cloned within Ceph

@@ -6,7 +6,7 @@ time, and refuse their requests with the status 403. That is likely after a rest
 
 from importlib import import_module
 
-from quorate.node.patches.corrections import cached_tokens
+from quorate.node.patches.corrections import cached_tokens, request_state
 from quorate.node.patches.savings import known_passwords, token_checks
 from quorate.node.patches.targets import install
 
@@ -16,4 +16,4 @@ policy = import_module("keystone.common.rbac_enforcer").RBACEnforcer()  # all in
 policy.suppress_deprecation_warnings = True  # as within a request
 policy._enforcer.load_rules()
 
-install(cached_tokens, known_passwords, token_checks)
+install(request_state, cached_tokens, known_passwords, token_checks)
