@@ -1,6 +1,6 @@
 """Lets oslo.policy inspect the signature of each kind of check once. No result of a check is cached.
 
-It does so for each term of each rule. Neutron checks several rules for each object of a list.
+Upstream inspects it for each term of each rule. Neutron checks several rules for each object of a list.
 """
 
 import inspect
