@@ -97,6 +97,25 @@ def test_each_kind_of_method_is_wrapped_in_its_class_alone(tmp_path, method):
     assert done.stdout == "2 1\n", done.stderr
 
 
+@pytest.mark.parametrize(
+    ("library", "release", "target", "printed"),
+    [("9.7.1", "2025.1", "Manager.static", "2 1\n"), ("10.3.0", "2026.1", "Manager.inherited", "1 2\n")],
+)
+def test_each_release_gets_its_own_targets(tmp_path, library, release, target, printed):
+    (record := tmp_path / SITE / f"oslo_config-{library}.dist-info").mkdir(parents=True)
+    (record / "METADATA").write_text(f"Version: {library}\n")
+    text = """from quorate.node.patches.targets import requires, wraps
+gone = requires("up.deleted", "function", only="2024.1")
+@wraps("up.manager", "Manager.static", only="2025.1")
+@wraps("up.manager", "Manager.inherited", only="2026.1")
+def double(original, *arguments): return 2 * original(*arguments)
+"""
+    calls = "install(patch)\nfrom up.manager import *\nprint(Manager.static(1), Manager().inherited(1))"
+    done = start(tmp_path, text, calls)
+    assert done.stdout == printed, done.stderr
+    assert [*checking.declared(text, release)] == [("up.manager", target)]
+
+
 def test_a_service_starts_without_a_saving(tmp_path):
     done = start(tmp_path, doubling("up.manager", "deleted"), "install(patch); print('runs')", "savings")
     assert done.stdout == "runs\n"

@@ -25,12 +25,13 @@ FOLDERS = ("usr/lib/python3/dist-packages", "usr/lib/python3.*", "lib/python3.*/
 DECLARING = ("wraps", "sets", "adds", "requires")
 
 
-def declared(text: str) -> Iterator[tuple[str, str]]:
-    """The modules and targets in the source of a patch."""
+def declared(text: str, release: str = targets.DEBIAN) -> Iterator[tuple[str, str]]:
+    """The modules and targets in the source of a patch, for this release of OpenStack."""
     for call in ast.walk(ast.parse(text)):
         if isinstance(call, ast.Call) and isinstance(call.func, ast.Name) and call.func.id in DECLARING:
             module, *own = map(ast.literal_eval, call.args)
-            yield from ((module, each) for each in own)
+            if all(ast.literal_eval(each.value) == release for each in call.keywords if each.arg == "only"):
+                yield from ((module, each) for each in own)
 
 
 class Tree:

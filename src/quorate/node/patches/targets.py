@@ -9,7 +9,10 @@ A target is a name in a module, with the parameters that the patch relies on:
     Class.method(a, b)         it has exactly these parameters
     Class.method(a, ..., z)    `a` is the first one, and `z` is among the others
 
-Write both as literals: `checking` reads them from the source. Python loads this module at its start, so it imports
+With `only="2025.1"`, other releases of OpenStack neither check nor get the patch. Where releases differ in a target,
+put one `wraps` for each on the same function.
+
+Write all of it as literals: `checking` reads them from the source. Python loads this module at its start, so it imports
 nearly nothing.
 """
 
@@ -26,6 +29,7 @@ if TYPE_CHECKING:  # nodes don't load `typing`
     from types import ModuleType
     from typing import Any
 
+DEBIAN = "2025.1"
 MISSING = "doesn't exist"
 ADVICE = "Use a release of Quorate that supports this version of the package, or install its earlier version again."
 
@@ -34,16 +38,31 @@ class Mismatch(RuntimeError):
     """A target isn't as declared. It is no ImportError or AttributeError, which libraries take for a missing option."""
 
 
+def release() -> str:
+    """The release of OpenStack in this Python, by a library that all services use. Without it, Debian's."""
+    found = next(import_module("importlib.metadata").distributions(name="oslo.config"), None)
+    return "2026.1" if found and int(found.version.partition(".")[0]) >= 10 else DEBIAN
+
+
 class Patch:
     """Targets in one module. `change` gets the owner and the name of each."""
 
-    def __init__(self, module: str, targets: tuple[str, ...], change: Callable[[Any, str], object]) -> None:
-        self.module, self.targets, self._change = module, targets, change
+    def __init__(
+        self, module: str, targets: tuple[str, ...], only: str, change: Callable[[Any, str], object] | Patch
+    ) -> None:
+        """Given a patch as `change`, it makes the same change, and installs that patch too."""
+        self.module, self.targets, self._only = module, targets, only
+        self._other = change if isinstance(change, Patch) else None
+        self._change: Callable[[Any, str], object] = change._change if isinstance(change, Patch) else change
         path = sys._getframe(2).f_code.co_filename  # a launcher's module has the name of the launcher
         self.name = path.removesuffix(".py").replace(".", "/").rpartition("/node/")[2]
 
     def install(self) -> None:
         """Raises Mismatch before it changes anything. A saving only reports it, on standard error."""
+        if self._other:
+            self._other.install()
+        if self._only and self._only != release():
+            return
         try:
             places = [self._find(each) for each in self.targets]
         except Mismatch as error:
@@ -94,10 +113,13 @@ class Patch:
         return owner, name
 
 
-def wraps(module: str, *targets: str) -> Callable[[Callable[..., Any]], Patch]:
+def wraps(module: str, *targets: str, only: str = "") -> Callable[[Callable[..., Any] | Patch], Patch]:
     """Replaces functions or methods. The decorated function gets the original before their arguments."""
 
-    def declare(function: Callable[..., Any]) -> Patch:
+    def declare(function: Callable[..., Any] | Patch) -> Patch:
+        if isinstance(function, Patch):
+            return Patch(module, targets, only, function)
+
         def change(owner: Any, name: str) -> None:
             original = getattr(owner, name)
 
@@ -108,29 +130,29 @@ def wraps(module: str, *targets: str) -> Callable[[Callable[..., Any]], Patch]:
             stored = next((vars(each)[name] for each in getattr(owner, "__mro__", ()) if name in vars(each)), None)
             setattr(owner, name, staticmethod(patched) if isinstance(stored, staticmethod) else patched)
 
-        return Patch(module, targets, change)
+        return Patch(module, targets, only, change)
 
     return declare
 
 
-def sets(module: str, target: str, *, to: object) -> Patch:
+def sets(module: str, target: str, *, to: object, only: str = "") -> Patch:
     """Replaces a constant."""
-    return Patch(module, (target,), lambda owner, name: setattr(owner, name, to))
+    return Patch(module, (target,), only, lambda owner, name: setattr(owner, name, to))
 
 
-def adds(module: str, target: str, **new: object) -> Patch:
+def adds(module: str, target: str, *, only: str = "", **new: object) -> Patch:
     """Gives a class new attributes."""
 
     def change(owner: Any, name: str) -> None:
         for each in new.items():
             setattr(getattr(owner, name), *each)
 
-    return Patch(module, (target,), change)
+    return Patch(module, (target,), only, change)
 
 
-def requires(module: str, *targets: str) -> Patch:
+def requires(module: str, *targets: str, only: str = "") -> Patch:
     """Changes nothing. It is for internal names that a patch calls, or overrides in a subclass."""
-    return Patch(module, targets, lambda _owner, _name: None)
+    return Patch(module, targets, only, lambda _owner, _name: None)
 
 
 def install(*patches: Patch | ModuleType) -> None:
