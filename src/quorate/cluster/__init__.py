@@ -11,6 +11,7 @@ twins     a site's cluster file, adapted to the lab
 offerings  the section of that name: external networks, flavors, images and default quotas
 
 model       the complete cluster as typed data
+releases    the releases of OpenStack, and their paths on a host
 facility    the facility as typed data, with default failure rates and repair times
 limits      the limits for clients as typed data, with their defaults
 findings    findings with position and fix, and suggestions for misspelt names

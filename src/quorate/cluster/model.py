@@ -15,6 +15,7 @@ from pydantic import BaseModel, ConfigDict, Field
 from quorate.cluster.facility import Facility, Need, Waiver
 from quorate.cluster.limits import Limits
 from quorate.cluster.offerings.model import Offerings
+from quorate.cluster.releases import DEFAULT, RELEASES, Release
 
 SINGLE_THREADED_PROCESSES = 8
 """The usual number of processes of an API with one thread per process, on a small host."""
@@ -495,6 +496,20 @@ class Cluster(Model):
     limits: Limits = Limits()
     size: int = 1
     """The factor for the processes of APIs. It isn't in the file: `plan` and `apply` measure it on the controllers."""
+    openstack: str = DEFAULT.name
+    """The name of the release."""
+    service_releases: dict[str, str] = {}
+    """During an upgrade: the services whose programs on the controllers have another release. Not in the file."""
+    compute_releases: dict[str, str] = {}
+    """The same by compute node, for all its programs."""
+
+    def release_of(self, service: str) -> Release:
+        """The release of a service on the controllers."""
+        return RELEASES[self.service_releases.get(service, self.openstack)]
+
+    def release_on(self, compute_node: str) -> Release:
+        """The release of a compute node's programs."""
+        return RELEASES[self.compute_releases.get(compute_node, self.openstack)]
 
     @property
     def has_strict_firewall(self) -> bool:

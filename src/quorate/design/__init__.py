@@ -21,7 +21,10 @@ cib        Pacemaker's configuration (CIB): generates it, and merges it into tha
 successors own resource agents that replace others in clusters of earlier releases
 """
 
-from quorate.cluster.model import Cluster
+from collections.abc import Iterable
+
+from quorate.cluster.model import Api, Cluster
+from quorate.cluster.releases import Release
 from quorate.design import canary, firewall, health, logs, purge, unattended
 from quorate.design.evacuation import compute_devices, recovery
 from quorate.design.fencing import devices, fencing
@@ -49,9 +52,13 @@ def work_out(cluster: Cluster) -> Design:
     whole = join([whole, orders, firewall.firewall(cluster, whole.listeners)])
     on_controllers = hypervisor.on_controllers(cluster)
     whole = join([whole, purge.schedule(cluster), unattended.guard(whole, on_controllers), logs.rotation(cluster)])
+    apis = {name: each.on for name, each in cluster.services.declared().items() if isinstance(each, Api)}
     return Design(
         cluster=cluster.name,
-        hosts={name: _host(name, whole, cluster) for name in cluster.nodes},
+        hosts={
+            name: _host(name, whole, cluster, (cluster.release_of(api) for api, on in apis.items() if name in on))
+            for name in cluster.nodes
+        },
         volumes=whole.volumes,
         resources=whole.resources,
         constraints=whole.constraints,
@@ -66,14 +73,15 @@ def work_out(cluster: Cluster) -> Design:
         compute_fence_devices=tuple(each for own in compute_devices(cluster).values() for each in own),
         problems=(*whole.problems, *on_controllers.problems),
         region=cluster.region,
+        releases={name: cluster.release_of(name) for name in apis},
         compute_hosts={
-            name: _host(name, on_controllers if name in cluster.nodes else whole, cluster)
+            name: _host(name, on_controllers if name in cluster.nodes else whole, cluster, [cluster.release_on(name)])
             for name in cluster.compute_nodes
         },
     )
 
 
-def _host(name: str, whole: Part, cluster: Cluster) -> HostDesign:
+def _host(name: str, whole: Part, cluster: Cluster, releases: Iterable[Release]) -> HostDesign:
     return HostDesign(
         name=name,
         packages=whole.packages.get(name, ()),
@@ -81,6 +89,7 @@ def _host(name: str, whole: Part, cluster: Cluster) -> HostDesign:
         units=whole.units.get(name, ()),
         listeners=whole.listeners.get(name, ()),
         ssh_address=str(cluster.ssh_address(name)),
+        releases=tuple(dict.fromkeys(releases)),
     )
 
 

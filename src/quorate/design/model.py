@@ -6,6 +6,7 @@ from functools import cached_property
 
 from quorate.cluster.findings import Problem
 from quorate.cluster.model import REGION
+from quorate.cluster.releases import Release
 from quorate.services.parts import (
     Account,
     Constraint,
@@ -35,6 +36,8 @@ class HostDesign:
     units: tuple[Unit, ...]
     listeners: tuple[Listener, ...] = ()
     ssh_address: str = ""
+    releases: tuple[Release, ...] = ()
+    """Those of its OpenStack programs."""
 
     def __or__(self, other: "HostDesign") -> "HostDesign":
         """Both roles of one host."""
@@ -43,6 +46,7 @@ class HostDesign:
             packages=tuple(dict.fromkeys(self.packages + other.packages)),
             files=tuple(dict.fromkeys(self.files + other.files)),
             units=tuple(dict.fromkeys(self.units + other.units)),
+            releases=tuple(dict.fromkeys(self.releases + other.releases)),
         )
 
     def files_of(self, unit: str) -> tuple[str, ...]:
@@ -89,6 +93,8 @@ class Design:
     fence_devices: tuple[FenceDesign, ...] = ()
     compute_fence_devices: tuple[FenceDesign, ...] = ()
     """With `evacuate`. They aren't in the CIB."""
+    releases: Mapping[str, Release] = field(default_factory=dict)
+    """By OpenStack service: its release on the controllers."""
 
     @cached_property
     def all_hosts(self) -> dict[str, HostDesign]:

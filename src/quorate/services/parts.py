@@ -12,6 +12,7 @@ from itertools import chain
 from typing import Any, Self, TypeVar
 
 from quorate.cluster.findings import Problem
+from quorate.cluster.releases import DEFAULT, Release
 
 T = TypeVar("T")
 
@@ -342,6 +343,8 @@ class Schema:
     """Whether these resources fail without the tables. They enter the cluster after the first migration."""
     fill: tuple[str, ...] = ()
     """A command that loads standard content into new tables. `quorate.node.inspection.sql.FILLED` needs an entry."""
+    release: Release = DEFAULT
+    """The release in which its commands run, and those of its cell."""
 
 
 @dataclass(frozen=True)

@@ -138,7 +138,7 @@ def work_out(written: WrittenCluster) -> tuple[Cluster, Worked]:
         name=name,
         nodes=controllers,
         networks=networks,
-        **worked.given((), written, "region", "ssh_user", "metrics_port", "purge_after", "firewall"),
+        **worked.given((), written, "openstack", "region", "ssh_user", "metrics_port", "purge_after", "firewall"),
         limits=Limits(**worked.given(("limits",), written.limits, *written.limits.keys())),
         token=worked.choose(("token",), written.token, TOKEN, "longer than a busy node stalls"),
         disk_timeout=_disk_timeout(worked, written.disk_timeout, objectives.values()),

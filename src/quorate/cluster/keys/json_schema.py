@@ -17,6 +17,7 @@ from quorate.cluster.keys.schema_base import Written
 from quorate.cluster.keys.schema_facility import WrittenPdu
 from quorate.cluster.keys.values import BodySize, Choice, Memory, Size
 from quorate.cluster.model import Vlans
+from quorate.cluster.releases import RELEASES
 from quorate.cluster.text.short_forms import HOSTS
 
 Schema = dict[str, Any]
@@ -42,6 +43,8 @@ def json_schema() -> Schema:
     whole = _section(WrittenCluster)
     for key in HOSTS:
         whole["properties"][key]["type"] += _SHORT_FORMS
+    # Editors read an unquoted name as a number.
+    whole["properties"]["openstack"] = {"enum": [*map(float, RELEASES), *RELEASES]}
     head = {"$schema": "http://json-schema.org/draft-07/schema#", "title": "Quorate's cluster file"}
     return head | whole | {"type": "object", "required": ["cluster", "nodes", "services"]}
 

@@ -101,6 +101,7 @@ class WrittenBackup(Written):
 
     to: values.BackupPlace = None
     endpoint: values.Endpoint = None
+    openstack: values.Release = None
     region: values.Region = None
     every: values.BackupInterval = None
     keep: values.BackupAge = None

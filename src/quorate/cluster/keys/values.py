@@ -19,6 +19,7 @@ from quorate.cluster import units
 from quorate.cluster.findings import Path, quoted, repeated, suggestion
 from quorate.cluster.keys import backup_places
 from quorate.cluster.model import Use, Vlans
+from quorate.cluster.releases import RELEASES
 
 T = TypeVar("T")
 
@@ -370,6 +371,14 @@ def word(*words: str) -> Choice:
     return Choice(words)
 
 
+def _release(value: object) -> str:
+    written = str(value) if type(value) is int else text(value, [*RELEASES][-1])
+    if written not in RELEASES:
+        todo = f"Write {' or '.join(map(quoted, RELEASES))}."
+        raise wrong("unknown-release", f"this version of Quorate doesn't deploy OpenStack {quoted(written)}", todo)
+    return written
+
+
 _count = _between(1, math.inf, "bad-setting", "{} is too few", "Write 1 or more.")
 _connections = _between(1, 15_000, "bad-setting", "{} can't be a limit of connections", "Write 1 to 15000.")
 """Each takes two open files, and systemd permits 524,288 for those of all services."""
@@ -435,6 +444,7 @@ LostWrites = Annotated[int | None, BeforeValidator(_lost_writes)]
 Device = Annotated[str | None, BeforeValidator(_device)]
 BackupPlace = Annotated[str | None, BeforeValidator(_backup_place)]
 Endpoint = Annotated[str | None, BeforeValidator(_endpoint)]
+Release = Annotated[str | None, BeforeValidator(_release)]
 Region = Annotated[str | None, BeforeValidator(_region)]
 Interfaces = Annotated[tuple[str, ...] | None, BeforeValidator(_interfaces)]
 Interface = Annotated[str | None, BeforeValidator(_interface)]

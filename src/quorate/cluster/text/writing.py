@@ -50,7 +50,9 @@ def spell(cluster: Cluster) -> dict[str, Any]:
     }
     return {
         "cluster": cluster.name,
-        **cluster.model_dump(include={"region", "ssh_user", "metrics_port", "firewall"}, exclude_defaults=True),
+        **cluster.model_dump(
+            include={"openstack", "region", "ssh_user", "metrics_port", "firewall"}, exclude_defaults=True
+        ),
         **({"purge_after": units.write_duration(cluster.purge_after)} if cluster.purge_after else {}),
         "nodes": {name: _node(node) for name, node in cluster.nodes.items()},
         **({"compute-nodes": compute_nodes} if compute_nodes else {}),

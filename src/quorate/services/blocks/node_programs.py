@@ -10,6 +10,7 @@ has for it.
 
 from functools import cache
 
+from quorate.cluster.releases import DEFAULT, Release
 from quorate.node import shipping
 from quorate.services.parts import File
 
@@ -39,17 +40,17 @@ def code(name):
     return (*files, File(SWITCH, (switch,)))
 
 
-def as_user(name: str) -> tuple[str, ...]:
-    """The words before a command that runs as a service's user, with the patches of libraries."""
-    return ("runuser", "--user", name, "--", "env", f"PYTHONPATH={FOLDER}")
+def as_user(name: str, release: Release = DEFAULT) -> tuple[str, ...]:
+    """The words before a command that runs as a service's user, in a release with the patches of libraries."""
+    return ("runuser", "--user", name, "--", "env", f"PYTHONPATH={FOLDER}", *release.variables)
 
 
-def launcher(path: str, name: str, restarts: tuple[str, ...] = ()) -> File:
+def launcher(path: str, name: str, restarts: tuple[str, ...] = (), release: Release = DEFAULT) -> File:
     """A file that runs a module of the package as its own code. It is executable if the module begins with `#!`.
 
     It changes with that module and its imports. So a new version restarts only the units whose programs differ.
     """
-    first = shipping.source(name).partition("\n")[0]
+    first = shipping.source(name).partition("\n")[0].replace(DEFAULT.python, release.python)
     interpreter = f"{first}\n" if first.startswith("#!") else ""
     text = f"""\
 {interpreter}# Version of its modules: {shipping.version(shipping.needed(name))}

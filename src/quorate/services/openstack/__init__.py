@@ -18,6 +18,7 @@ oslo_needs        what stays in lists, and which own settings harm the cloud
 oslo_options      the names of all options, to find misspelt ones
 own_files         the site's own files for OpenStack services
 policies          policy rules for the accounts that compute nodes know
+privileges        commands as root, for the services in a virtual environment
 database_plugin   lets OpenStack's services wait for the database
 memcached         the token cache of the API services
 volume_placement  where the replicated volume of an OpenStack service becomes active
@@ -40,7 +41,7 @@ from quorate.services.blocks.slow_nodes import interval, stretched, timeout
 from quorate.services.database.mariadb import started_first
 from quorate.services.front import INTERNAL_CA, check_interval
 from quorate.services.messaging.accounts import HYPERVISOR
-from quorate.services.openstack import database_plugin, memcached, own_files, policies
+from quorate.services.openstack import database_plugin, memcached, own_files, policies, privileges
 from quorate.services.openstack.oslo import Ini, merged
 from quorate.services.openstack.programs import (
     HANG_TIMER,
@@ -96,6 +97,7 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
     units = tuple(program.unit for program in service.programs)
     declared = cluster.services.declared()[service.name]
     assert isinstance(declared, Api), "only API services are described by a `Service`"
+    release = cluster.release_of(service.name)
     service = policies.added(service, declared)
     main, more, problems = configuration(service, units, cluster) if service.settings else ((), (), ())
     taken = {file.path for file in (*main, *more, *service.files)}
@@ -120,7 +122,9 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
         packages=dict.fromkeys(on, service.packages),
         files=dict.fromkeys(on, (own_files.listing(service.name, own, units), *main, *service.files, *own, *key)),
         problems=(*problems, *own_problems),
-        schemas=tuple(replace(schema, clones=clones, comes_first=needs_tables) for schema in service.schemas),
+        schemas=tuple(
+            replace(schema, clones=clones, comes_first=needs_tables, release=release) for schema in service.schemas
+        ),
         keys=service.keys,
         endpoints=service.endpoints,
         accounts=service.accounts,
@@ -156,18 +160,20 @@ def configuration(
 def _program(service: Service, program: Program, on: tuple[str, ...], cluster: Cluster) -> Part:
     resource = f"{service.name}-{program.name}"
     ini = f"/etc/quorate/uwsgi/{resource}.ini"
+    release = cluster.release_of(service.name)
     is_worker = program in service.workers
     # A worker restarts with its leader.
     first = service.leader(program).unit if is_worker else ""
     restarts = (program.unit, first) if first else (program.unit,)
     notice = str(check_interval(cluster, moves=_moves(service)) + 1)
     files = (
-        File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini),), restarts=restarts),
+        File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini, release),), restarts=restarts),
         python_agent("openstack-api"),
         *(before_stop(resource, "drain.sh", str(program.port), notice) if program.wsgi and not is_worker else ()),
         *database_plugin.FILES,
         *((messaging.FAILOVER,) if service.messaging else ()),
         *((launcher(HANG_TIMER, "patches/launchers/hang_timer"),) if is_worker else ()),
+        *(privileges.files(release, service.project) if program.privileged else ()),
         File(CA, (Secret("tls-ca"),)),
     )
     shared = launcher(SHARED_MEMORY, "patches/savings/shared_memory")

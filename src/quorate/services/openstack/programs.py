@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from quorate.cluster.model import SINGLE_THREADED_PROCESSES, Cluster
+from quorate.cluster.releases import DEFAULT, Release
 from quorate.services.blocks import node_programs
 from quorate.services.blocks.before_stop import leaving
 from quorate.services.blocks.slow_nodes import request_limit
@@ -68,7 +69,7 @@ class Program:
     unit: str
     package: str
     wsgi: str = ""
-    """The Python file of a WSGI application, for programs that run in uWSGI."""
+    """The Python file or the module of a WSGI application, for programs that run in uWSGI."""
     command: tuple[str, ...] = ()
     """The command of any other program. It runs in the foreground, and systemd considers it ready once started."""
     port: int = 0
@@ -161,7 +162,9 @@ def certificate(service: Service) -> str:
 
 def uwsgi(service: Service, program: Program, host: str, cluster: Cluster) -> str:
     """The configuration of uWSGI. Its processes share the loaded application, and hanging ones are replaced."""
-    more = "".join(f"{line}\n" for line in program.uwsgi)
+    release = cluster.release_of(service.name)
+    inside = (f"virtualenv = {release.environment}", f"py-sys-executable = {release.python}")
+    more = "".join(f"{line}\n" for line in (*(inside if release.environment else ()), *program.uwsgi))
     pair = f"{certificate(service)},{certificate(service)}"
     return f"""\
 [uwsgi]
@@ -170,7 +173,7 @@ http-socket = 127.0.0.1:{program.port}
 https-socket = {cluster.internal_address(host)}:{program.port},{pair}
 plugins = python3
 import = {SHARED_MEMORY}
-wsgi-file = {program.wsgi}
+{"wsgi-file" if program.wsgi.startswith("/") else "module"} = {program.wsgi}
 master = true
 # The application is read once, before the processes are made of it: they share its memory, and systemd's `start`
 # returns when it is there. Without it there is no service.
@@ -204,9 +207,11 @@ disable-write-exception = true
 {more}"""
 
 
-def unit(service: Service, program: Program, ini: str) -> str:
+def unit(service: Service, program: Program, ini: str, release: Release = DEFAULT) -> str:
     """The unit of a program."""
-    variables = "".join(f"Environment={variable}\n" for variable in _environment(service, program))
+    variables = "".join(
+        f"Environment={variable}\n" for variable in (*release.variables, *_environment(service, program))
+    )
     rights = "" if program.privileged else "NoNewPrivileges=yes\n"
     restart = "# Whether and where to start again is Pacemaker's decision."
     if program in service.workers:
@@ -228,7 +233,7 @@ UMask=0027
 WorkingDirectory=/var/lib/{service.project}
 RuntimeDirectory={service.project}
 RuntimeDirectoryPreserve=yes
-{variables}{_command(program, ini)}
+{variables}{_command(program, ini, release)}
 {restart}
 Restart=no
 KillMode=mixed
@@ -244,10 +249,12 @@ Environment=PYTHONNODEBUGRANGES=1
 {rights}"""
 
 
-def _command(program: Program, ini: str) -> str:
+def _command(program: Program, ini: str, release: Release) -> str:
     if program.wsgi:
         return f"ExecStart=/usr/bin/uwsgi-core --ini {ini}"
     command = " ".join(program.command)
+    if program.command[0] == HANG_TIMER and release.environment:  # services of both releases share that file
+        command = f"{release.python} {command}"
     if program.small_host:
         variables = " ".join(program.small_host)
         command = f"/bin/sh -c '[ -e {FOURTH_PROCESSOR} ] || export {variables}; exec {command}'"
