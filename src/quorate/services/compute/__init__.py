@@ -8,18 +8,21 @@ hypervisor     the programs of compute nodes
 console        consoles of servers: Nova's proxy, and TLS for QEMU's VNC
 migration      moves of servers between compute nodes
 shutdown       the servers of a compute node that shuts down
+releases       what differs between the releases of OpenStack
 after_restore  makes Placement agree with Nova
 """
 
 from dataclasses import replace
 
 from quorate.cluster.model import Cluster, Compute
+from quorate.cluster.releases import Release
 from quorate.services import key_manager, openstack
 from quorate.services.blocks import accepted_keys, sizes
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.slow_nodes import request_limit
 from quorate.services.compute import after_restore, console
+from quorate.services.compute.releases import VARIANTS
 from quorate.services.declaration import Declaration, manage
 from quorate.services.messaging import rabbitmq
 from quorate.services.messaging.accounts import HYPERVISOR
@@ -31,7 +34,7 @@ PORT, METADATA_PORT = 8774, 8775
 CONFIG = "/etc/nova/nova.conf"
 ENTRY = "/usr/lib/quorate/compute_api.py"
 WORKERS = "/usr/lib/quorate/compute_workers.py"
-PACKAGES = "/usr/lib/python3/dist-packages/nova"
+PASTE = "api-paste.ini"
 
 OF_HYPERVISORS = Account(policies.USER, openstack.account_secret(HYPERVISOR), ("service", policies.ROLE))
 """The account of nova-compute."""
@@ -46,21 +49,23 @@ NO_BROKERS = "none:///"
 def blueprint(compute: Compute, cluster: Cluster) -> Part:
     """Nova's API, metadata API, conductor, scheduler and console proxy on the nodes of `on`."""
     first, second = cells(cluster)
+    release = cluster.release_of(NAME)
     # Without `--local_cell`, `db sync` migrates cell 0, which it finds in the list of cells.
     api_sync, sync = ("nova-manage", "api_db", "sync"), ("nova-manage", "db", "sync")
-    main = f"{PACKAGES}/db/main/migrations/versions"
+    main, of_api = (f"{release.library}/nova/db/{each}/migrations/versions" for each in ("main", "api"))
     cell0 = openstack.schema(NAME, "nova_cell0", compute.on, sync, "nova", main)
     cell1 = openstack.schema(NAME, "nova", compute.on, (*sync, "--local_cell"), "nova", main)
+    paste = _paste(compute, release)
     # Both list their versions at `/` without a login.
     apis = (
         replace(
-            api := _api("api", "nova-api.service", "osapi_compute", PORT),
+            api := _api("api", "nova-api.service", "osapi_compute", PORT, paste),
             processes=compute.processes_at(cluster.size),
             # Nova must give up before uWSGI kills it. Only then does it undo what it has begun, such as an attachment.
             patience=LONG_CALL + request_limit(cluster),
             environment=(*api.environment, f"OS_DEFAULT__LONG_RPC_TIMEOUT={LONG_CALL}"),
         ),
-        replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT), is_public=False),
+        replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT, paste), is_public=False),
     )
     workers = Program(
         "conductor",
@@ -84,12 +89,12 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
         files=(
             accepted_keys.file("compute-metadata", "nova"),
             launcher(ENTRY, "patches/launchers/compute_api", restarts=tuple(api.unit for api in apis)),
-            launcher(WORKERS, "patches/launchers/compute_workers", restarts=(workers.unit, apis[0].unit)),
+            launcher(WORKERS, "patches/launchers/compute_workers", (workers.unit, apis[0].unit), release),
         ),
         databases=("api_database", "database"),
         messaging=True,
         schemas=(
-            openstack.schema(NAME, "nova_api", compute.on, api_sync, "nova", f"{PACKAGES}/db/api/migrations/versions"),
+            openstack.schema(NAME, "nova_api", compute.on, api_sync, "nova", of_api),
             replace(cell0, cell=first),
             replace(cell1, cell=second),
         ),
@@ -99,10 +104,16 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
     return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
 
 
-def _api(name: str, unit: str, module: str, port: int) -> Program:
+def _api(name: str, unit: str, module: str, port: int, paste: tuple[str, ...]) -> Program:
     """One of Nova's APIs, from its WSGI module."""
-    environment = (f"QUORATE_NOVA_API=nova.wsgi.{module}",)
+    environment = (f"QUORATE_NOVA_API=nova.wsgi.{module}", *paste)
     return Program(name, unit, "nova-api", ENTRY, port=port, health="/", threads=1, environment=environment)
+
+
+def _paste(compute: Compute, release: Release) -> tuple[str, ...]:
+    """The variable for the release's pipelines, unless the site has its own. Nova's option has no effect in uWSGI."""
+    is_usual = not release.environment or PASTE in compute.contents
+    return () if is_usual else (f"OS_NOVA_CONFIG_FILES={release.etc}/nova/{PASTE};{CONFIG}",)
 
 
 def cells(cluster: Cluster) -> tuple[Cell, Cell]:
@@ -124,12 +135,13 @@ def _cell(name: str, schema: str, transport: str) -> Cell:
     return Cell(name, "nova_api", database, transport, make, (*nova, "update_cell", *whole, "--cell_uuid"), CONFIG)
 
 
-def settings(cluster: Cluster, *, of_hypervisor: bool = False) -> Settings:
-    """The sections of nova.conf."""
-    owner, name = (HYPERVISOR, OF_HYPERVISORS.name) if of_hypervisor else (NAME, "nova")
+def settings(cluster: Cluster, *, hypervisor: str = "") -> Settings:
+    """The sections of nova.conf on controllers, or with the account and release of a compute node."""
+    variant = VARIANTS[cluster.release_on(hypervisor) if hypervisor else cluster.release_of(NAME)]
+    owner, name = (HYPERVISOR, OF_HYPERVISORS.name) if hypervisor else (NAME, "nova")
     user = openstack.service_user(owner, name, cluster)
     return {
-        "DEFAULT": {**openstack.LOGGING, "state_path": "/var/lib/nova"},
+        "DEFAULT": {**openstack.LOGGING, "state_path": "/var/lib/nova", **variant.default},
         "api_database": openstack.sql(NAME, "nova_api", cluster),
         "database": openstack.sql(NAME, "nova", cluster),
         "keystone_authtoken": openstack.authtoken(NAME, "nova", cluster),
@@ -154,6 +166,7 @@ def settings(cluster: Cluster, *, of_hypervisor: bool = False) -> Settings:
         "filter_scheduler": {"shuffle_best_same_weighed_hosts": Default("true")},
         **key_manager.client(cluster),
         **openstack.usual_sections("nova"),
+        **variant.sections,
     }
 
 

@@ -18,7 +18,7 @@ from quorate.services.blocks.own_settings import Default
 from quorate.services.compute import console, migration, shutdown
 from quorate.services.network import chassis, relay
 from quorate.services.network.chassis import CONTROLLER, METADATA, SWITCH
-from quorate.services.openstack import Service, Settings, own_files
+from quorate.services.openstack import Service, Settings, own_files, privileges
 from quorate.services.parts import File, Part, Secret, Unit, join
 
 PACKAGES = (
@@ -47,7 +47,15 @@ CONTROLLER_MEMORY = 6 << 30
 """The default of `reserved_memory` on a controller, for each step of `Cluster.size`."""
 METADATA_PROGRAM = "/usr/lib/quorate/neutron-ovn-metadata-agent"
 METADATA_CONFIG = "/etc/neutron/neutron_ovn_metadata_agent.ini"
-SHARED = ("service_user", "placement", "glance", "cinder", "oslo_concurrency", "oslo_messaging_notifications")
+SHARED = (
+    "service_user",
+    "placement",
+    "glance",
+    "cinder",
+    "oslo_concurrency",
+    "oslo_messaging_notifications",
+    "upgrade_levels",
+)
 """Sections of nova.conf that are as on controllers, with another account. All others are for programs that use the
 database, and nova-compute warns if it finds an address of one."""
 
@@ -106,20 +114,25 @@ def _clients(hosts: tuple[str, ...], cluster: Cluster) -> Iterator[Part]:
 def _files(host: str, own: tuple[File, ...], cluster: Cluster) -> tuple[File, ...]:
     # systemd gives this folder in /run to the agent's user, root. Neutron's server couldn't write to it any more.
     folder = "neutron-metadata" if host in cluster.nodes else "neutron"
+    release = cluster.release_on(host)
+    variables = "".join(f"Environment={each}\n" for each in release.variables)
+    nova = COMPUTE_UNIT.format(config=config(host, cluster), variables=variables)
+    agent = METADATA_UNIT.format(folder=folder, variables=variables)
     return (
         *console.qemu_files(LIBVIRT),
         *shutdown.FILES,
         *own,
         messaging.FAILOVER,
-        launcher(PROGRAM, "patches/launchers/compute_node", restarts=(COMPUTE,)),
+        *dict.fromkeys((*privileges.files(release, "nova"), *privileges.files(release, "neutron"))),
+        launcher(PROGRAM, "patches/launchers/compute_node", (COMPUTE,), release),
         File(
             f"/etc/systemd/system/{COMPUTE}",
-            (COMPUTE_UNIT.format(config=config(host, cluster)) + (WITH_RECOVERY if cluster.evacuation else ""),),
+            (nova + (WITH_RECOVERY if cluster.evacuation else ""),),
             restarts=(COMPUTE,),
         ),
-        launcher(METADATA_PROGRAM, "patches/launchers/metadata_agent", restarts=(METADATA,)),
+        launcher(METADATA_PROGRAM, "patches/launchers/metadata_agent", (METADATA,), release),
         File(METADATA_CONFIG, openstack.config(metadata_settings(host, cluster, folder)), 0o600, (METADATA,)),
-        File(f"/etc/systemd/system/{METADATA}", (METADATA_UNIT.format(folder=folder),), restarts=(METADATA,)),
+        File(f"/etc/systemd/system/{METADATA}", (agent,), restarts=(METADATA,)),
     )
 
 
@@ -137,7 +150,7 @@ def _nova(host: str, cluster: Cluster) -> Part:
 
 def settings(host: str, cluster: Cluster) -> Settings:
     """The sections of nova.conf."""
-    shared, node = compute.settings(cluster, of_hypervisor=True), cluster.compute_nodes[host]
+    shared, node = compute.settings(cluster, hypervisor=host), cluster.compute_nodes[host]
     reserved = Default(CONTROLLER_MEMORY * cluster.size >> 20) if host in cluster.nodes else ""
     if node.reserved_memory is not None:
         reserved = str(node.reserved_memory >> 20)
@@ -159,7 +172,7 @@ def settings(host: str, cluster: Cluster) -> Settings:
         **key_manager.client(cluster),
         "workarounds": _workarounds(node.cpu_model, cluster),
         "vnc": console.settings(host, cluster),
-        **{section: shared[section] for section in SHARED},
+        **{section: shared[section] for section in SHARED if section in shared},
     }
 
 
@@ -208,6 +221,7 @@ def metadata_settings(host: str, cluster: Cluster, folder: str = "neutron") -> S
             "nova_metadata_host": str(cluster.front.ip),
             "auth_ca_cert": openstack.CA,
             "metadata_proxy_shared_secret": (Secret("compute-metadata"),),
+            **network.VARIANTS[cluster.release_on(host)].metadata_agent,
         },
         "ovs": {"ovsdb_connection": "unix:/run/openvswitch/db.sock"},
         "ovn": {name: value for name, value in databases.items() if not name.startswith(("ovn_nb_", "dns_", "mac_"))},
@@ -233,7 +247,7 @@ RuntimeDirectoryPreserve=yes
 # The prefix of its reply queues.
 Environment=OS_OSLO_MESSAGING_RABBIT__PROCESSNAME=nova-compute
 Environment=PYTHONPATH={node_programs.FOLDER}
-# Nova's default is KVM.
+{{variables}}# Nova's default is KVM.
 ExecStart=/bin/sh -c '[ -e /dev/kvm ] || export OS_LIBVIRT__VIRT_TYPE=qemu; \\
     exec {PROGRAM} --config-file {{config}}'
 Restart=always
@@ -262,7 +276,7 @@ Type=exec
 WorkingDirectory=/var/lib/neutron
 RuntimeDirectory={{folder}}
 RuntimeDirectoryPreserve=yes
-ExecStart={METADATA_PROGRAM} --config-file {METADATA_CONFIG}
+{{variables}}ExecStart={METADATA_PROGRAM} --config-file {METADATA_CONFIG}
 Restart=always
 RestartSec=5
 # Its proxies continue while it restarts.

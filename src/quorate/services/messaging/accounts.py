@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from quorate.cluster.model import Cluster
+from quorate.cluster.releases import EPOXY, GAZPACHO
 from quorate.services.parts import Secret
 
 TAG = "quorate"
@@ -22,12 +23,14 @@ HYPERVISOR = "hypervisor"
 """Stands for nova-compute, in place of a service's name."""
 NOVA_COMPUTE = "nova-compute"
 SERVICES = {
-    "compute": ("nova", "nova", "compute|conductor|scheduler"),
+    "compute": ("nova", "nova", "{nodes}|conductor|scheduler"),
     "network": ("neutron", "neutron", "(q|neutron)-.*"),
     "block-storage": ("cinder", "openstack", "cinder-.*"),
     "orchestration": ("heat", "heat", "engine|engine_worker|heat-.*"),
 }
 """Each with its project, its default exchange, and a pattern for its topics."""
+NODE_TOPICS = {EPOXY: "compute", GAZPACHO: "compute(-alt)?"}
+"""Those of nova-compute, by the release of Nova's controllers. No compute node has a later one."""
 OF_TOPIC = "([.].*|_fanout.*)?"
 """The ends of the names that oslo.messaging makes from a topic."""
 
@@ -69,8 +72,9 @@ class Account:
 def of(cluster: Cluster) -> dict[str, Account]:
     """By service. On controllers, only other services' names are barred: a site's plugins have their own topics."""
     declared, found = cluster.services.declared(), {}
+    nodes = NODE_TOPICS[cluster.release_of("compute")]
     names = {
-        service: f"{exchange}|({topics}){OF_TOPIC}|reply_.*:{project}-.*"
+        service: f"{exchange}|({topics.format(nodes=nodes)}){OF_TOPIC}|reply_.*:{project}-.*"
         for service, (project, exchange, topics) in SERVICES.items()
     }
     for service, (project, usual, _) in SERVICES.items():
@@ -81,6 +85,6 @@ def of(cluster: Cluster) -> dict[str, Account]:
         others = "|".join(pattern for other, pattern in names.items() if other != service)
         found[service] = Account(project, f"messaging-{service}", f"^({exchange}$|(?!({others})$))")
         if service == "compute":
-            needed = f"^({exchange}|amq[.]default|scheduler_fanout|compute{OF_TOPIC}|reply_.*:nova-compute:.*)$"
+            needed = f"^({exchange}|amq[.]default|scheduler_fanout|{nodes}{OF_TOPIC}|reply_.*:nova-compute:.*)$"
             found[HYPERVISOR] = Account(NOVA_COMPUTE, f"messaging-{HYPERVISOR}", needed)
     return found

@@ -2,7 +2,7 @@
 
 Nova 2025.1 uses a call that Glance permits only with `show_multiple_locations`. That option would also let users
 replace the data of their active images (OSSN-0090). Without it, snapshots and shelving fail. Glance's newer call only
-adds the first location of an image.
+adds the first location of an image. Nova 2026.1 uses it, but doesn't wait for its result.
 """
 
 import time

@@ -17,6 +17,7 @@ from quorate.node.patches.safety import failed_cells, fenced_nodes
 from quorate.node.patches.savings import server_lists, warm_start
 from quorate.node.patches.targets import install
 
+os.environ["OS_NOVA_DISABLE_EVENTLET_PATCHING"] = "false"  # 2026.1 would start threads, which a fork loses
 application = import_module(os.environ["QUORATE_NOVA_API"]).application
 hubs = import_module("eventlet.hubs")
 

@@ -34,6 +34,7 @@ from quorate.node.patches.safety import (
 from quorate.node.patches.savings import unused_allocations
 from quorate.node.patches.targets import install, wraps
 
+os.environ["OS_NOVA_DISABLE_EVENTLET_PATCHING"] = "false"  # with threads, the safety rules would need locks
 command = import_module("nova.cmd.compute")
 """Also prepares Python's standard library for eventlet, which must happen before others are loaded."""
 log = import_module("oslo_log.log").getLogger("nova-compute")
@@ -64,7 +65,7 @@ def await_placement(log_in: Any, *arguments: Any, **options: Any) -> None:
             return
 
 
-@wraps("nova.virt.libvirt.host", "Host.get_connection(self)")
+@wraps("nova.virt.libvirt.host", "Host.get_connection(self)", only="2025.1")
 def connect_with_events(connect: Any, self: Any) -> Any:
     """The connection to libvirt, after the start of the event loop."""
     self.initialize()

@@ -10,6 +10,7 @@ they would end and start again and again, and keep the others from starting. So 
 """
 
 import gc
+import os
 import sys
 from importlib import import_module
 from typing import Any
@@ -19,6 +20,7 @@ from quorate.node.patches.launchers import hang_timer
 from quorate.node.patches.safety import evacuation_records
 from quorate.node.patches.targets import install, wraps
 
+os.environ["OS_NOVA_DISABLE_EVENTLET_PATCHING"] = "false"  # in 2026.1, only the scheduler would use threads
 commands = {name: import_module(f"nova.cmd.{name}") for name in ("conductor", "scheduler")}
 """The first one also prepares Python's standard library for eventlet, which must happen before others are loaded."""
 conf = import_module("nova.conf").CONF

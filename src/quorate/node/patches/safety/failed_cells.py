@@ -20,7 +20,8 @@ def _scatter_gather_cells(gather: Any, /, *arguments: Any, **options: Any) -> An
     return results
 
 
-@wraps("nova.compute.multi_cell_list", "query_wrapper")
+@wraps("nova.compute.multi_cell_list", "query_wrapper", only="2025.1")
+@wraps("nova.compute.multi_cell_list", "CrossCellLister.query_wrapper", only="2026.1")
 def _query_wrapper(query: Any, /, *arguments: Any, **options: Any) -> Iterator[Any]:
     for each in query(*arguments, **options):
         require(each._db_record)

@@ -21,7 +21,7 @@ def until_last(read: Any, self: Any, ctx: Any, filters: Any, limit: int | None, 
     return found
 
 
-@wraps("nova.api.openstack.compute.views.servers", "ViewBuilder.show(self, ..., provided_az)")
+@wraps("nova.api.openstack.compute.views.servers", "ViewBuilder.show(self, ..., provided_az)", only="2025.1")
 def mark_no_zone(show: Any, *arguments: Any, **options: Any) -> Any:
     """A list has read all pinned zones. But Nova takes None for "not read", and asks again for each such server."""
     if options.get("provided_az", "") is None:
