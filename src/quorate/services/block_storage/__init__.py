@@ -26,7 +26,7 @@ from quorate.services.blocks import ceph, external_stores
 from quorate.services.blocks.links import DEAD, LINK_SCORE
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration, manage
-from quorate.services.openstack import Program, Service, Settings
+from quorate.services.openstack import Program, Service, Settings, pipelines
 from quorate.services.openstack.programs import HANG_TIMER
 from quorate.services.parts import AttributeRule, Part, join
 
@@ -36,7 +36,6 @@ CATALOGUE = ((NAME, "cinder"), ("volumev3", "cinderv3"))
 """Types and names. Clients with an older Gophercloud, such as OpenTofu's and Packer's, know only the second type."""
 CONFIG = "/etc/cinder/cinder.conf"
 STATE = "/var/lib/cinder"
-PACKAGES = "/usr/lib/python3/dist-packages/cinder"
 GROUP = "cinder-volumes"
 VOLUME_SERVICE = f"{NAME}-volume"
 """The resource of cinder-volume."""
@@ -76,7 +75,8 @@ def blueprint(block_storage: BlockStorage, cluster: Cluster) -> Part:
 
 
 def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
-    migrate, revisions = ("cinder-manage", "db", "sync"), f"{PACKAGES}/db/migrations/versions"
+    release = cluster.release_of(NAME)
+    migrate, revisions = ("cinder-manage", "db", "sync"), f"{release.library}/cinder/db/migrations/versions"
     store, in_ceph = block_storage.store, "volumes" in cluster.ceph_uses
     return Service(
         name=NAME,
@@ -92,7 +92,7 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
                 "api",
                 "cinder-api.service",
                 "cinder-api",
-                f"{PACKAGES}/wsgi/api.py",
+                f"{release.library}/cinder/wsgi/api.py",
                 port=PORT,
             ),
             Program(
@@ -105,7 +105,7 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
                 "volume",
                 "cinder-volume.service",
                 "cinder-volume",
-                command=("/usr/bin/cinder-volume",),
+                command=(f"{release.bin}/cinder-volume",),
                 single=True,
                 privileged=True,
             ),
@@ -127,6 +127,7 @@ def settings(block_storage: BlockStorage, cluster: Cluster) -> Settings:
             "state_path": STATE,
             "host": cluster.name,
             "auth_strategy": "keystone",
+            **pipelines.option(NAME, "cinder", cluster),
             "glance_ca_certificates_file": openstack.CA,
             **openstack.with_public_endpoints(cluster, glance_catalog_info="image:glance:internalURL"),
             "glance_num_retries": openstack.RETRY_FOR,

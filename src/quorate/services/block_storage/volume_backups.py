@@ -39,12 +39,11 @@ def clients(store: Store, on: tuple[str, ...], cluster: Cluster) -> Part:
     is_ceph = "backups" in cluster.ceph_uses
     packages, units = ((initiator.PACKAGE,), initiator.UNITS) if initiator.is_needed(cluster) else ((), ())
     of_ceph = ceph.files("backups", "cinder", (PROGRAM.unit,), cluster) if is_ceph else ()
+    entry = launcher(ENTRY, "patches/launchers/volume_backups", (PROGRAM.unit,), cluster.release_of("block-storage"))
     return Part(
         packages=dict.fromkeys(on, (*packages, *external_stores.CLIENTS.get(store.kind, ()))),
         units=dict.fromkeys(on, (*units, *(external_stores.PORT_MAPPER if store.kind == "nfs" else ()))),
-        files=dict.fromkeys(
-            on, (launcher(ENTRY, "patches/launchers/volume_backups", restarts=(PROGRAM.unit,)), *of_ceph)
-        ),
+        files=dict.fromkeys(on, (entry, *of_ceph)),
     )
 
 

@@ -57,7 +57,7 @@ PIPELINE = """\
 # (delay_auth_decision) that is a 401, for which clients doubt their passwords.
 
 [DEFAULT]
-stock = config:/etc/glance/glance-api-paste.ini
+stock = config:{etc}/glance/glance-api-paste.ini
 
 [composite:glance-api-keystone]
 use = egg:Paste#urlmap
@@ -170,7 +170,11 @@ def _service(image: Image, cluster: Cluster) -> Service:
     on_mount = TYPES[image.store.kind] == "file"
     saved = on_mount and cluster.services.database and cluster.services.database.backup
     client = external_stores.CLIENTS.get(image.store.kind, ())
-    revisions = "/usr/lib/python3/dist-packages/glance/db/sqlalchemy/alembic_migrations/versions"
+    release = cluster.release_of(NAME)
+    etc = "/etc" if "glance-api-paste.ini" in image.contents else release.etc
+    has_definitions = any(name.startswith("metadefs/") for name in image.contents)
+    definitions = (f"{release.etc}/glance/metadefs",) if release.environment and not has_definitions else ()
+    revisions = f"{release.library}/glance/db/sqlalchemy/alembic_migrations/versions"
     api = Program(
         "api",
         "glance-api.service",
@@ -198,7 +202,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
         programs=(api,),
         packages=(*client, *(mariadb.IMAGE_BACKUP_PACKAGES if saved else ())),
         files=(
-            File(PASTE, (PIPELINE,), restarts=(api.unit,)),
+            File(PASTE, (PIPELINE.format(etc=etc),), restarts=(api.unit,)),
             launcher(ENTRY, "patches/launchers/image_api", restarts=(api.unit,)),
             *(ceph.files("images", "glance", (api.unit,), cluster) if "images" in cluster.ceph_uses else ()),
         ),
@@ -206,7 +210,7 @@ def _service(image: Image, cluster: Cluster) -> Service:
             replace(
                 openstack.schema(NAME, "glance", image.on, ("glance-manage", "db_sync"), "glance", revisions),
                 # The dashboard offers these definitions as metadata of images, flavors and volumes.
-                fill=("glance-manage", "db_load_metadefs"),
+                fill=("glance-manage", "db_load_metadefs", *definitions),
             ),
         ),
         endpoints=(openstack.endpoint("image", "glance", "Image", PORT, cluster),),
@@ -238,7 +242,8 @@ def settings(image: Image, cluster: Cluster) -> Settings:
             "filesystem_store_datadir": f"{MOUNT}/tasks" if on_mount else "/var/lib/glance/tasks"
         },
         **(imports.TO_RAW if TYPES[image.store.kind] == "rbd" else {}),
-        "wsgi": {"python_interpreter": Default("/usr/bin/python3")},  # plugins for imports would start uWSGI
+        # Plugins for imports would start uWSGI.
+        "wsgi": {"python_interpreter": Default(cluster.release_of(NAME).python)},
         "database": openstack.sql(NAME, "glance", cluster),
         "keystone_authtoken": openstack.authtoken(NAME, "glance", cluster),
         "paste_deploy": {"flavor": "keystone", "config_file": PASTE},

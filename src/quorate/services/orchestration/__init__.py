@@ -13,7 +13,7 @@ from quorate.services import openstack
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration, manage
-from quorate.services.openstack import Program, Service, Settings
+from quorate.services.openstack import Program, Service, Settings, pipelines
 from quorate.services.parts import Account, File, Part, Secret
 
 SOURCES = "/etc/heat/quorate-sources.json"
@@ -35,7 +35,8 @@ ADMINISTRATOR = Account(
 def blueprint(orchestration: Orchestration, cluster: Cluster) -> Part:
     """Heat's programs on the nodes of `on`."""
     migrate = ("heat-manage", "db_sync")
-    revisions = "/usr/lib/python3/dist-packages/heat/db/migrations/versions"
+    release = cluster.release_of(NAME)
+    revisions = f"{release.library}/heat/db/migrations/versions"
     service = Service(
         name=NAME,
         project="heat",
@@ -54,7 +55,7 @@ def blueprint(orchestration: Orchestration, cluster: Cluster) -> Part:
         files=(
             File(SOURCES, (sources(orchestration, cluster),)),
             launcher(API, "patches/launchers/stack_api", restarts=("heat-api.service",)),
-            launcher(ENGINE, "patches/launchers/stack_engine", restarts=("heat-engine.service", "heat-api.service")),
+            launcher(ENGINE, "patches/launchers/stack_engine", ("heat-engine.service", "heat-api.service"), release),
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "heat", orchestration.on, migrate, "heat", revisions),),
@@ -81,6 +82,7 @@ def settings(cluster: Cluster) -> Settings:
     """The sections of heat.conf."""
     user = openstack.service_user(NAME, "heat", cluster)
     has_backups = cluster.services.block_storage and cluster.services.block_storage.backup
+    paste = pipelines.option(NAME, "heat", cluster)
     return {
         "DEFAULT": {
             **openstack.LOGGING,
@@ -106,6 +108,7 @@ def settings(cluster: Cluster) -> Settings:
         "clients_keystone": {"auth_uri": openstack.internal_url(5000, cluster)},
         # Heat then refuses a template that needs a backup of a volume. Otherwise, the stack's deletion would fail.
         **({} if has_backups else {"volumes": {"backups_enabled": Default("false")}}),
+        **({"paste_deploy": paste} if paste else {}),
         **openstack.usual_sections("heat"),
     }
 

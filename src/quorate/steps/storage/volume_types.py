@@ -96,7 +96,8 @@ class SetVolumeTypes(ClusterStep):
             raise HostError(answer["error"], where="Cinder", todo=todo)
         for name in backends:
             remove = ("cinder-manage", "service", "remove", "cinder-volume", name)
-            await host.run(*node_programs.as_user("cinder"), *remove, timeout=REGISTER_TIMEOUT)
+            as_cinder = node_programs.as_user("cinder", self.design.releases[NAME])
+            await host.run(*as_cinder, *remove, timeout=REGISTER_TIMEOUT)
 
 
 def _due(types: Mapping[str, str], sql: SqlState) -> dict[str, str]:
