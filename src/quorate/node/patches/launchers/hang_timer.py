@@ -8,8 +8,12 @@ work in one event loop (eventlet). An endless loop or a blocked system call stop
 
 So the event loop restarts a timer of the kernel again and again. If the timer expires, the kernel kills the process.
 Waiting for the database or a broker doesn't stop the event loop, so an outage of these ends no process.
+
+In a program with threads instead of eventlet, a thread restarts the timer. It expires if the process is suspended, or
+if compiled code keeps Python's lock. A single thread that hangs isn't noticed, but doesn't stop the others.
 """
 
+import _thread
 import ctypes
 import signal
 import sys
@@ -18,7 +22,7 @@ from importlib import import_module
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
-from quorate.node.patches.targets import wraps
+from quorate.node.patches.targets import install, wraps
 
 LIMIT = 120
 """Seconds. Twice the time after which Nova and Cinder count a silent service as down."""
@@ -33,27 +37,52 @@ class Event(ctypes.Structure):
 
 @wraps("oslo_service.service", "Services.run_service(service, done)")
 def run_with_timer(run: Any, service: Any, done: Any) -> None:
-    """Gives a service a timer once it has started. Install this after the program has prepared Python for eventlet."""
+    """Gives a service a timer once it has started. Install this after the program has chosen eventlet or threads."""
 
     def wait() -> None:
-        import_module("eventlet").spawn_n(postpone, LIMIT)
+        start()
         done.wait()
 
     run(service, SimpleNamespace(wait=wait))
 
 
-def postpone(limit: int) -> NoReturn:
+@wraps("oslo_service.backend._threading.service", "ServiceWrapper.run(self)", only="2026.1")
+def in_worker(run: Any, self: Any) -> None:
+    """With threads, a worker process doesn't call `run_service`."""
+    start()
+    run(self)
+
+
+@wraps("oslo_service.backend._threading.service", "ProcessLauncher.launch_service(self, ...)", only="2026.1")
+def in_main_process(launch: Any, self: Any, *arguments: Any, **options: Any) -> None:
+    """Neither does a service without worker processes."""
+    if self.no_fork:
+        start()
+    launch(self, *arguments, **options)
+
+
+@wraps("oslo_service.backend._threading.service", "_select_service_manager_context", only="2026.1")
+def always_fork(*_arguments: Any, **_options: Any) -> Any:
+    """oslo.service prefers a new Python for each worker. That would have neither the timer nor any other patch."""
+    return import_module("multiprocessing").get_context("fork")
+
+
+def start() -> None:
     """Creates a timer, and restarts it for ever. Child processes don't inherit it (timer_create(2))."""
-    timer, setting = ctypes.c_void_p(), (ctypes.c_long * 4)(0, 0, limit, 0)
+    timer, setting = ctypes.c_void_p(), (ctypes.c_long * 4)(0, 0, LIMIT, 0)
     if LIBC.timer_create(time.CLOCK_MONOTONIC, ctypes.byref(Event(signal=signal.SIGKILL)), ctypes.byref(timer)):
         raise OSError(ctypes.get_errno(), "timer_create")
-    while True:
-        LIBC.timer_settime(timer, 0, setting, None)
-        import_module("eventlet").sleep(limit / 12)
+
+    def postpone() -> NoReturn:
+        while True:
+            LIBC.timer_settime(timer, 0, setting, None)
+            time.sleep(LIMIT / 12)
+
+    _thread.start_new_thread(postpone, ())  # eventlet replaces this function and `sleep` with those of its event loop
 
 
 if __name__ == "__main__":
     _, module, *sys.argv = sys.argv
     program = import_module(module)
-    run_with_timer.install()
+    install(sys.modules[__name__])
     sys.exit(program.main())

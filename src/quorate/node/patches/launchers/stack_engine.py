@@ -9,6 +9,6 @@ from quorate.node.patches.launchers import hang_timer
 from quorate.node.patches.targets import install
 
 if __name__ == "__main__":
-    engine = import_module("heat.cmd.engine")  # prepares Python for eventlet
+    engine = import_module("heat.cmd.engine")  # chooses eventlet or threads
     install(hang_timer, template_sources)
     sys.exit(engine.main())
