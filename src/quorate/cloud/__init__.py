@@ -3,6 +3,7 @@
 applying     `plan` and `apply`, for controllers and compute nodes
 offerings    their last phase: external networks, flavors, images and default quotas
 upgrade      `upgrade`: its blockers, the servers that can't move, and the hosts in turn
+releasing    `upgrade` to the next release of OpenStack, in stages
 maintenance  `maintain`, with a comparison of the records before and after
 rotating     `rotate`: new secrets and CAs, in three stages
 keys         `keys`: the comparison, rotation and revocation of Identity's keys

@@ -1,7 +1,7 @@
 """`plan` and `apply` for a whole site: the controllers, then the compute nodes, then the offerings."""
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from quorate.backup import site_settings
@@ -22,10 +22,10 @@ from quorate.converge import (
 )
 from quorate.converge.compute_nodes import Result
 from quorate.converge.requirements import all_at_once, unmet
-from quorate.design import work_out
+from quorate.design import Design, work_out
 from quorate.errors import QuorateError, Refused
 from quorate.hosts import Hosts
-from quorate.live import State, faults, interpret, planned, requests, wait_until_ready
+from quorate.live import State, faults, interpret, planned, releases, requests, wait_until_ready
 from quorate.live.effects import Effect, by_service
 from quorate.live.settling import settle
 from quorate.progress import Progress, Say
@@ -37,6 +37,8 @@ from quorate.steps.storage import volume_stores
 
 SETTLE_TIMEOUT = 180.0
 """Seconds for changed services to start and for temporary failures to end, before the wait for "ready" begins."""
+Revise = Callable[[Design, Sequence[Step]], Sequence[Step]]
+"""Changes the steps of the controllers for a stage of `upgrade`. Only with it may the hosts have another release."""
 
 
 @dataclass(frozen=True)
@@ -57,10 +59,10 @@ class Preview:
     would_fail: bool
 
 
-async def preview(site: Site) -> Preview:
+async def preview(site: Site, revise: Revise | None = None) -> Preview:
     """What `apply` would do. Changes nothing. Raises QuorateError."""
     async with site.hosts() as hosts:
-        prospects, result, view = await _prospects(site, hosts)
+        prospects, result, view = await _prospects(site, hosts, revise)
         due = [each.planned.step for each in prospects]
         bare = [step.host for step in due if step.host and step.phase is Phase.PYTHON]
         found = await unmet(site.cluster, site.design, hosts, bare)
@@ -92,7 +94,7 @@ def apply(site: Site, shown: Progress, *, verbose: bool = False, max_outage: flo
 
 
 async def bring_about(
-    site: Site, shown: Progress, *, verbose: bool = False, max_outage: float | None = None
+    site: Site, shown: Progress, *, verbose: bool = False, max_outage: float | None = None, revise: Revise | None = None
 ) -> Outcome:
     """The work of `apply`, for a caller that holds the lock. Raises QuorateError."""
     all_steps = plan.whole(site.cluster, site.design, site.secret)
@@ -101,7 +103,7 @@ async def bring_about(
         if max_outage is not None:
             await _refuse_outages(site, hosts, max_outage)
         async with all_at_once(site.cluster, site.design, hosts):
-            converging, compute_nodes = await _converging(site, hosts, all_steps)
+            converging, compute_nodes = await _converging(site, hosts, all_steps, revise)
             outcome = await converging.apply(shown, verbose=verbose)
         state = interpret(outcome.view, site.design)
         if outcome.done or faults(site.design, state):
@@ -120,6 +122,11 @@ async def bring_about(
         return outcome
 
 
+async def of_controllers(site: Site, hosts: Hosts, revise: Revise) -> Converging:
+    """For a run that leaves the compute nodes as they are. Raises QuorateError."""
+    return (await _converging(site, hosts, plan.whole(site.cluster, site.design, site.secret), revise))[0]
+
+
 async def verify_stores(site: Site, shown: Progress) -> list[str]:
     """Waits until Cinder's drivers work. Returns a sentence for each that doesn't."""
     async with site.hosts() as hosts:
@@ -133,10 +140,11 @@ def failures(errors: Mapping[str, QuorateError]) -> list[str]:
     ]
 
 
-async def _prospects(site: Site, hosts: Hosts) -> tuple[list[Prospect], Result, View]:
+async def _prospects(site: Site, hosts: Hosts, revise: Revise | None = None) -> tuple[list[Prospect], Result, View]:
     """The hosts' due steps; the plan of the compute nodes, with the notices of all hosts; the controllers' state."""
     async with all_at_once(site.cluster, site.design, hosts):
-        converging, compute_nodes = await _converging(site, hosts, plan.whole(site.cluster, site.design, site.secret))
+        all_steps = plan.whole(site.cluster, site.design, site.secret)
+        converging, compute_nodes = await _converging(site, hosts, all_steps, revise)
         own = await converging.plan()
     result = await compute_nodes.plan()
     result.notices[:0] = own.notices
@@ -170,15 +178,23 @@ async def _until_ready(hosts: Hosts, site: Site, say: Say, *, after_changes: boo
         return await wait_until_ready(hosts, site.design, say, despite_maintenance=True)
 
 
-async def _converging(site: Site, hosts: Hosts, all_steps: Sequence[Step]) -> tuple[Converging, ComputeNodes]:
+async def _converging(
+    site: Site, hosts: Hosts, all_steps: Sequence[Step], revise: Revise | None
+) -> tuple[Converging, ComputeNodes]:
     cluster, design = site.cluster, site.design
     # Without Identity there is no API.
     if cluster.services.identity and (size := await sizes.measure(hosts, cluster.nodes)) > 1:
         cluster = cluster.model_copy(update={"size": size})
         design = work_out(cluster)
         all_steps = plan.whole(cluster, design, site.secret)
+
+    def guard(view: View) -> None:
+        if not revise and (refusal := releases.interpret(design, view).refusal(cluster.openstack)):
+            raise refusal
+
     # The inspection also collects the state that `live` needs. So a run without changes needs no second one.
-    controllers = Converging(cluster, design, all_steps, hosts, also=requests(design))
+    also = {name: own | releases.request(design, name) for name, own in requests(design).items()}
+    controllers = Converging(cluster, design, revise(design, all_steps) if revise else all_steps, hosts, also, guard)
     return controllers, ComputeNodes(cluster, design, site.secret, hosts)
 
 

@@ -8,7 +8,7 @@ import asyncio
 import contextlib
 import textwrap
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from quorate.cluster.model import Cluster
@@ -101,7 +101,7 @@ class Plan:
 
 
 class Converging:
-    """A design, its steps and its hosts."""
+    """A design, its steps and its hosts. `guard` gets each inspection first, and may raise."""
 
     def __init__(
         self,
@@ -110,9 +110,10 @@ class Converging:
         all_steps: Sequence[Step],
         hosts: Hosts,
         also: Mapping[str, Request] | None = None,
+        guard: Callable[[View], None] = lambda _: None,
     ) -> None:
         self._cluster, self._design, self._hosts = cluster, design, hosts
-        self.steps = all_steps
+        self.steps, self._guard = all_steps, guard
         self._requests = plan.requests(cluster, all_steps)
         for host, request in (also or {}).items():
             self._requests[host] |= request
@@ -128,6 +129,7 @@ class Converging:
         return states_of(answers)
 
     def _refuse_obstacles(self, view: View, *, changed: bool = False) -> None:
+        self._guard(view)
         found = [
             *obstacles.find(self._cluster, self._design, view, self.steps),
             *restarts.obstacles(self._design, view),

@@ -1,4 +1,4 @@
-"""`quorate upgrade`: package updates of the whole cloud, one host at a time."""
+"""`quorate upgrade`: package updates of the whole cloud, one host at a time; or the next release (`release`)."""
 
 import asyncio
 from collections.abc import Sequence
@@ -8,12 +8,13 @@ import typer
 
 from quorate import terminal
 from quorate.cli.backups import backup
-from quorate.cli.changing import effects
+from quorate.cli.changing import effects, release
 from quorate.cli.changing.routine import require_host
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Yes
+from quorate.cloud.releasing.procedure import Upgrade
 from quorate.cloud.upgrade import Stuck, announce, carry_out
-from quorate.errors import Refused
+from quorate.errors import InputError, Refused
 from quorate.live.effects import Effect
 from quorate.operations.upgrading import Candidate
 from quorate.site import DEFAULT_FILE, Site
@@ -32,26 +33,50 @@ def upgrade(
     stop_servers: Annotated[
         bool, typer.Option("--stop-servers", help="Restart the servers that can't move, with their host.")
     ] = False,
+    revert: Annotated[
+        bool, typer.Option("--revert", help="Return to the previous Python packages of the same release.")
+    ] = False,
+    reversible: Annotated[
+        bool, typer.Option("--reversible", help="In a change of the release: stop before the point of no return.")
+    ] = False,
 ) -> None:
     """Install package updates on all hosts, one at a time, with a reboot where it is needed.
 
     A host with servers that can't move is left out, and the exit status is 1.
+
+    If the cluster file names the next release of OpenStack, change to that instead.
+    A dry run then also copies that release to the controllers, to run its checks.
     """
     site = Site.open(file)
     for name in host or ():
         require_host(site, name, "--host")
     database = site.cluster.services.database
     backup_hosts = database.on if database and not no_backup else ()
+
+    def back_up() -> None:
+        if backup_hosts:
+            backup.make(site, backup_to)
+
     with only_one(site.enter()):
-        plan = asyncio.run(announce(site, backup_hosts, host or (), _Terminal(), progress(), stop_servers=stop_servers))
+        if change := Upgrade.due(site, progress()):
+            if host or stop_servers or revert:
+                what = "`--host`, `--stop-servers` and `--revert` don't apply to a change of the release"
+                raise InputError(what, todo="Omit them. To take an upgrade back, name the old release in the file.")
+            release.change(change, back_up, dry_run=dry_run, yes=yes, reversible=reversible)
+            return
+        if reversible:
+            what = f"the cloud has no other release than {site.cluster.openstack}"
+            raise InputError(what, where="--reversible", todo="Omit this option for updates of packages.")
+        plan = asyncio.run(
+            announce(site, backup_hosts, host or (), _Terminal(), progress(), stop_servers=stop_servers, revert=revert)
+        )
         if not plan.due and not plan.left_out:
             terminal.out("No host has updates to install.")
         left_out = plan.left_out
         if plan.due and not dry_run:
             if not yes:
                 typer.confirm("Upgrade these hosts?", abort=True)
-            if backup_hosts:
-                backup.make(site, backup_to)
+            back_up()
             left_out = {**left_out, **asyncio.run(carry_out(site, plan, progress()))}
             terminal.out(
                 f"Upgraded: {', '.join(each.name for each in plan.due if each.name not in left_out) or 'no host'}."
@@ -77,6 +102,7 @@ class _Terminal:
         for each in found:
             lines = [f"{name} {old or '(new)'} -> {new}" for name, (old, new) in sorted(each.updates.versions.items())]
             lines += [f"{name} is kept back by apt" for name in each.updates.kept_back]
+            lines += each.environment.lines if each.environment else []
             lines += ["continues an unfinished upgrade"] * each.has_begun + ["reboots"] * each.reboots
             if lines:
                 alike.setdefault(tuple(lines), []).append(each.name)

@@ -18,6 +18,7 @@ from quorate.errors import Refused
 from quorate.hosts import Hosts, pacemaker
 from quorate.hosts.facts import Request
 from quorate.hosts.inspection import inspect_host
+from quorate.live import releases
 from quorate.operations import rekeying, routine
 from quorate.progress import Progress, Say
 from quorate.site import Site, clouds, gateways, holders
@@ -50,6 +51,7 @@ def run(site: Site, names: tuple[str, ...], shown: Progress, proceed: Callable[[
     """
     with only_one(site):
         rotation = pending(site, names)
+        site.run(lambda hosts: releases.require(hosts, site.cluster, site.design))
         if not state.record(site).read():
             with shown.phase("Compare the hosts with the cluster file"):
                 _require_applied(asyncio.run(applying.preview(site)))

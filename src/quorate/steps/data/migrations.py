@@ -2,9 +2,9 @@
 
 Tables that are in use are migrated in the order that Keystone's and Glance's documentation has for upgrades with
 downtime: first all hosts get the new release, then the service stops on all of them, then one host migrates the tables.
-Two releases never use the same tables, which could make their data inconsistent. So `obstacles` rejects hosts with
-different releases of a service, and `plan` announces the outage. An upgrade without downtime isn't an option, because
-Glance doesn't support it. Debian's updates of a stable release don't change tables.
+So `obstacles` rejects hosts with different revisions of a service, and `plan` announces the outage. Only `upgrade`
+keeps a service running, for migrations that it knows (`quorate.cloud.releasing.stages`). Updates within a release don't
+change tables.
 """
 
 import re
@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import ClassVar
 
+from quorate.cluster.releases import DEFAULT, Release
 from quorate.errors import HostError, Refused
 from quorate.hosts import Host, Hosts, pacemaker
 from quorate.hosts.facts import Request
@@ -23,6 +24,7 @@ from quorate.progress import Say
 from quorate.services.blocks import node_programs
 from quorate.services.parts import Cell, Schema
 from quorate.steps import locks
+from quorate.steps.data import table_releases
 from quorate.steps.data.databases import (
     create_database,
     sql_state,
@@ -36,6 +38,16 @@ from quorate.steps.step import Phase, Step, View
 MIGRATE_TIMEOUT = 900.0
 SETTLE_TIMEOUT = 300.0
 REVISION_NAME = re.compile(r"[\w.-]{1,100}", re.ASCII)
+HALF_DONE = {
+    ("keystone", "47147121"): "ALTER TABLE project_endpoint_group DROP INDEX IF EXISTS idx_project_id",
+    ("keystone", "e8725d6fa226"): "ALTER TABLE revocation_event DROP INDEX IF EXISTS ix_revocation_event_composite, "
+    "DROP INDEX IF EXISTS ix_revocation_event_project_id_user_id",
+    ("heat", "c6214ca60943"): "ALTER TABLE sync_point DROP COLUMN IF EXISTS extra_data",
+    ("heat", "d2db381e3324"): "DROP TABLE IF EXISTS resource_snapshot",
+    ("heat", "88be64598c0f"): "ALTER TABLE snapshot DROP COLUMN IF EXISTS action",
+}
+"""By database and its revision: removes what the next revision has added before an interruption. That revision would
+fail on it. Neutron's revisions can be repeated as they are."""
 
 
 @dataclass(frozen=True)
@@ -49,6 +61,8 @@ class Migrate:
     schema: Schema
     candidates: tuple[str, ...]
     """The hosts on which the SQL server may run."""
+    only_expands: bool = False
+    """Whether the service can keep running."""
     phase: ClassVar[Phase] = Phase.MIGRATIONS
 
     @property
@@ -72,11 +86,13 @@ class Migrate:
 
     @property
     def _outage(self) -> str:
+        if self.only_expands:
+            return "the service keeps running"
         return f"{' and '.join(self.schema.clones)} will be stopped on all hosts meanwhile"
 
     def outage(self, view: View) -> str | None:
         """The outage that a migration of used tables will cause, as a sentence."""
-        used = (sql := sql_state(view)) and sql.revisions.get(self.schema.name)
+        used = not self.only_expands and (sql := sql_state(view)) and sql.revisions.get(self.schema.name)
         return f"The tables of {self.schema.name} change: {self._outage}." if used and self.differs(view) else None
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
@@ -89,13 +105,16 @@ class Migrate:
         _, heads = release(self.schema, self.host, view)
         server = await wait_for_server(hosts, self.candidates, say)
         await wait_for_joiners(hosts, self.candidates, say)
-        if used := await self._mark_first_migration(server, heads, say):
+        used = await self._mark_first_migration(server, heads, say)
+        if stops := used is not None and not self.only_expands:
             await self._stop_service(hosts, host, say)
-        as_user = node_programs.as_user(self.schema.user)
+        for statement in filter(None, (HALF_DONE.get((name, revision)) for revision in used or ())):
+            await self._query(server, statement)
+        as_user = node_programs.as_user(self.schema.user, self.schema.release)
         await locks.run_locked(host, name, *self.schema.migrate, under=as_user, timeout=MIGRATE_TIMEOUT)
         server = await wait_for_server(hosts, self.candidates, say)
         await server.run(*CLIENT, input=self._unmark)
-        if used:
+        if stops:
             for resource in self.schema.clones:
                 await host.run(*_meta(resource), "--delete-parameter", "target-role")
             await wait_until_idle(host, SETTLE_TIMEOUT)
@@ -119,9 +138,9 @@ class Migrate:
                 todo="`quorate status` shows the reason, such as maintenance mode. Then run `quorate apply` again.",
             )
 
-    async def _mark_first_migration(self, server: Host, heads: frozenset[str], say: Say) -> bool:
+    async def _mark_first_migration(self, server: Host, heads: frozenset[str], say: Say) -> list[str] | None:
         """Marks a first migration. If the mark shows that one was interrupted, the database is dropped and created
-        again. Returns whether the tables of an earlier release have to change.
+        again. Returns the present revisions if the tables of an earlier release have to change.
 
         MariaDB can't roll back DDL, so an interrupted migration would fail on its own tables. Dropping them loses no
         data: the mark names the revisions that the migration leads to, and the server has just reported that the
@@ -152,7 +171,7 @@ class Migrate:
         is_complete = heads <= set(has)
         if tables and (comment != goal or is_complete):
             await server.run(*CLIENT, input=self._unmark)
-            return not is_complete
+            return None if is_complete else has
         if is_old and len(tables) > 1:
             raise Refused(
                 f"the first migration of {name} was interrupted more than a day ago. It can only restart from an empty "
@@ -167,7 +186,7 @@ class Migrate:
             say(f"the first migration of {name} was interrupted; it restarts from an empty database")
             statements = [f"DROP DATABASE `{name}`", create_database(name), *statements]
         await server.run(*CLIENT, input="".join(f"{line};\n" for line in statements))
-        return False
+        return None
 
     async def _query(self, server: Host, statement: str) -> list[list[str]]:
         """The rows of a query's result."""
@@ -206,7 +225,7 @@ class Fill:
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Runs the service's own command as its user."""
-        host, as_user = await hosts.host(self.host), node_programs.as_user(self.schema.user)
+        host, as_user = await hosts.host(self.host), node_programs.as_user(self.schema.user, self.schema.release)
         await locks.run_locked(host, self.schema.name, *self.schema.fill, under=as_user, timeout=MIGRATE_TIMEOUT)
 
 
@@ -222,6 +241,7 @@ class RegisterCell:
     user: str
     readers: tuple[str, ...]
     """The hosts with programs that read the list of cells."""
+    release: Release = DEFAULT
     phase: ClassVar[Phase] = Phase.MIGRATIONS
 
     @property
@@ -251,7 +271,7 @@ class RegisterCell:
         host, found = await hosts.host(self.host), sql.cells.get((self.cell.api_database, self.cell.name))
         command = (*self.cell.update, found[0]) if found else self.cell.create
         await self._outdate_readers(hosts)  # also before, in case of an interruption
-        await host.run(*command, under=node_programs.as_user(self.user), timeout=MIGRATE_TIMEOUT)
+        await host.run(*command, under=node_programs.as_user(self.user, self.release), timeout=MIGRATE_TIMEOUT)
         await self._outdate_readers(hosts)
 
     async def _outdate_readers(self, hosts: Hosts) -> None:
@@ -316,11 +336,11 @@ def steps(schemas: tuple[Schema, ...], candidates: tuple[str, ...]) -> tuple[Ste
         hosts = sorted(schema.hosts, key=lambda host: host in candidates)
         host = hosts[turn % len(hosts)]
         if schema.cell:
-            found.append(RegisterCell(host, schema.cell, schema.user, schema.hosts))
+            found.append(RegisterCell(host, schema.cell, schema.user, schema.hosts, schema.release))
         found.append(Migrate(host, schema, candidates))
         if schema.fill:
             found.append(Fill(host, schema))
-    return tuple(found)
+    return (*found, *table_releases.steps(schemas, candidates))
 
 
 def outages(all_steps: Iterable[Step], view: View) -> list[str]:
