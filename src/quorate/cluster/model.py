@@ -502,6 +502,8 @@ class Cluster(Model):
     """During an upgrade: the services whose programs on the controllers have another release. Not in the file."""
     compute_releases: dict[str, str] = {}
     """The same by compute node, for all its programs."""
+    package_locks: dict[str, str] = {}
+    """By release: the text of the site's own lock, from the state folder."""
 
     def release_of(self, service: str) -> Release:
         """The release of a service on the controllers."""

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from quorate.cluster.model import Cluster
+from quorate.cluster.releases import Release
 from quorate.converge import obstacles
 from quorate.converge.apply import StepFailed, run
 from quorate.converge.plan import differing, foreseen
@@ -81,6 +82,7 @@ class Register(ClusterStep):
     """The hosts with Nova's tools."""
     servers: tuple[str, ...]
     """The hosts on which the SQL server may run."""
+    release: Release
     phase: ClassVar[Phase] = Phase.COMPUTE_NODES
     title: ClassVar[str] = "register compute nodes in Nova"
 
@@ -97,13 +99,14 @@ class Register(ClusterStep):
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Runs Nova's own command. Two at a time would try to add the same host."""
         host, command = await hosts.host(self.controllers[0]), ("nova-manage", "cell_v2", "discover_hosts")
-        as_user = node_programs.as_user("nova")
+        as_user = node_programs.as_user("nova", self.release)
         await locks.run_locked(host, "nova-hosts", *command, "--by-service", under=as_user, timeout=REGISTER_TIMEOUT)
 
 
 def registration(design: Design, names: Iterable[str]) -> Register:
     """The step that registers these compute nodes."""
-    return Register(tuple(names), design.services[compute.NAME].hosts, design.services[mariadb.NAME].hosts)
+    controllers, servers = design.services[compute.NAME].hosts, design.services[mariadb.NAME].hosts
+    return Register(tuple(names), controllers, servers, design.releases[compute.NAME])
 
 
 async def look(hosts: Hosts, design: Design) -> dict[str, str]:

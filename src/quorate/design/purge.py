@@ -7,8 +7,10 @@ take over from another.
 import json
 
 from quorate.cluster.model import Cluster
+from quorate.cluster.releases import Release
 from quorate.services import SERVICES
 from quorate.services.blocks.node_programs import launcher
+from quorate.services.declaration import Command
 from quorate.services.parts import File, Part, Unit
 
 SERVICE, UNIT = "quorate-purge.service", "quorate-purge.timer"
@@ -33,8 +35,10 @@ def schedule(cluster: Cluster) -> Part:
         return Part()
     files: dict[str, tuple[File, ...]] = {}
     for index, host in enumerate(cluster.nodes):
-        own = (SERVICES[name] for name, each in cluster.services.declared().items() if host in each.on)
-        commands = [[[*each.under, *each.words], each.successes] for service in own for each in service.purge]
+        own = (name for name, each in cluster.services.declared().items() if host in each.on)
+        commands = [
+            [_words(each, cluster.release_of(name)), each.successes] for name in own for each in SERVICES[name].purge
+        ]
         hour, minute = divmod(120 + index * APART, 60)
         timer = f"[Timer]\nOnCalendar={hour:02}:{minute:02} UTC\n\n[Install]\nWantedBy=timers.target\n"
         files[host] = (
@@ -44,3 +48,7 @@ def schedule(cluster: Cluster) -> Part:
             File(f"/etc/systemd/system/{UNIT}", (timer,), restarts=(UNIT,)),
         )
     return Part(files=files, units=dict.fromkeys(files, (Unit(UNIT, enabled=True),)))
+
+
+def _words(command: Command, release: Release) -> list[str]:
+    return [*command.under, *(("env", *release.variables) if release.variables else ()), *command.words]

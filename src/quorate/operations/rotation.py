@@ -25,6 +25,7 @@ from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, KeysState
 from quorate.hosts.inspection import inspect_hosts
 from quorate.progress import Say
+from quorate.services.blocks.node_programs import as_user
 from quorate.services.identity import ROTATION
 from quorate.services.parts import KeyRepository
 from quorate.steps.data import keys
@@ -33,7 +34,7 @@ from quorate.steps.obstacle import Obstructed
 
 MIGRATE_TIMEOUT = 900.0
 CREDENTIALS = "identity-credentials"
-MIGRATE = ("runuser", "--user", "keystone", "--", "keystone-manage", "credential_migrate")
+MIGRATE = ("keystone-manage", "credential_migrate")
 """Encrypts credentials with the primary key that still use older keys. It checks each credential first."""
 
 View = Mapping[str, KeysState | None]
@@ -83,7 +84,7 @@ async def rotate(
     view = await _verified(hosts, repository, promoted)
     if repository.name == CREDENTIALS:
         host = await hosts.host(repository.hosts[0])
-        await host.run(*MIGRATE, timeout=MIGRATE_TIMEOUT)
+        await host.run(*as_user("keystone", repository.release), *MIGRATE, timeout=MIGRATE_TIMEOUT)
         say(f"{host.name}: credentials are now encrypted with key {promoted.primary}")
 
     old = expendable(promoted, repository.max_keys, view.values(), now, repository.lifetime)

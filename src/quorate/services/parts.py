@@ -295,6 +295,8 @@ class Backend:
     """For a console proxy: the backend whose checks also count for it. Its own would each start a process."""
     site_authority: str | None = None
     """For the site's gateways: the file with their CA; empty without TLS. Each has its `address:port` as its name."""
+    assets: str = ""
+    """Where the paths of its static files begin, if a browser must get these from the server that has sent the page."""
 
 
 @dataclass(frozen=True)
@@ -360,6 +362,8 @@ class KeyRepository:
     """The most keys in the folder, including the staged one."""
     lifetime: int = 0
     """Seconds for which a token may still need a key after its last use."""
+    release: Release = DEFAULT
+    """That of the service with these keys."""
 
     @property
     def secret(self) -> str:

@@ -101,7 +101,6 @@ class WrittenBackup(Written):
 
     to: values.BackupPlace = None
     endpoint: values.Endpoint = None
-    openstack: values.Release = None
     region: values.Region = None
     every: values.BackupInterval = None
     keep: values.BackupAge = None
@@ -302,6 +301,7 @@ class WrittenCluster(Written):
     nodes: Annotated[dict[str, WrittenNode], Field(max_length=MOST_NODES)] | None = None
     compute_nodes: dict[str, WrittenComputeNode] = Field(default_factory=dict, alias="compute-nodes")
     compute_groups: dict[str, WrittenGroup] = Field(default_factory=dict, alias="compute-groups")
+    openstack: values.Release = None
     region: values.Region = None
     ssh_user: values.Login = None
     metrics_port: values.Port = None

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from quorate.cluster.findings import Path, Problem, Severity, quoted
+from quorate.cluster.releases import DEFAULT, Release
 from quorate.services.parts import File
 
 SECRET = "settings-"  # noqa: S105
@@ -32,6 +33,8 @@ class WithOwnSettings(File):
     """The system user that runs it."""
     request: Mapping[str, object] = field(hash=False)
     """For that program, without secrets."""
+    release: Release = DEFAULT
+    """The release whose Python runs it."""
 
 
 def plain(value: object) -> str:

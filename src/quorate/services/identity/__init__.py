@@ -97,7 +97,7 @@ def _lifetime(identity: Api) -> int:
 
 def _service(identity: Api, cluster: Cluster) -> Service:
     migrate = ("keystone-manage", "db_sync")
-    revisions = "/usr/lib/python3/dist-packages/keystone/common/sql/migrations/versions"
+    revisions = f"{cluster.release_of(NAME).library}/keystone/common/sql/migrations/versions"
     links, lifetime = openstack.base_of_links(PORT, cluster), _lifetime(identity)
     return Service(
         name=NAME,

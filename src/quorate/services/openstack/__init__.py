@@ -17,6 +17,7 @@ oslo              their configuration files, with the site's own settings
 oslo_needs        what stays in lists, and which own settings harm the cloud
 oslo_options      the names of all options, to find misspelt ones
 own_files         the site's own files for OpenStack services
+pipelines         the file with an API's request pipeline
 policies          policy rules for the accounts that compute nodes know
 privileges        commands as root, for the services in a virtual environment
 database_plugin   lets OpenStack's services wait for the database
@@ -98,7 +99,7 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
     declared = cluster.services.declared()[service.name]
     assert isinstance(declared, Api), "only API services are described by a `Service`"
     release = cluster.release_of(service.name)
-    service = policies.added(service, declared)
+    service = policies.added(service, declared, release)
     main, more, problems = configuration(service, units, cluster) if service.settings else ((), (), ())
     taken = {file.path for file in (*main, *more, *service.files)}
     own, own_problems = own_files.files(service.name, declared, service.project, units, taken)
@@ -125,7 +126,7 @@ def blueprint(service: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
         schemas=tuple(
             replace(schema, clones=clones, comes_first=needs_tables, release=release) for schema in service.schemas
         ),
-        keys=service.keys,
+        keys=tuple(replace(each, release=release) for each in service.keys),
         endpoints=service.endpoints,
         accounts=service.accounts,
         services=(design,),
@@ -144,7 +145,8 @@ def configuration(
     folder, main = posixpath.split(service.config)
     brokers = "".join(piece for piece in transport if isinstance(piece, str))
     options = re.findall(r"^(\w+) = ", brokers, re.MULTILINE)
-    ini = Ini(service.name, service.project, main, service.settings, options, service.own)
+    release = cluster.release_on(host) if host else cluster.release_of(service.name)
+    ini = Ini(service.name, service.project, main, service.settings, options, service.own, release)
     own, problems = ini.read(cluster.services.declared()[service.name].settings)
     if host:
         of_host, problems = ini.read(cluster.compute_nodes[host].settings, ("compute-nodes", host))

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.releases import Release
 from quorate.services.blocks.own_settings import SECRET, Default, WithOwnSettings, plain, refusal, secret_in_file
 from quorate.services.openstack import oslo_needs, oslo_options
 from quorate.services.parts import File, Secret
@@ -91,6 +92,7 @@ class Ini:
     brokers: Container[str]
     """The options that Quorate also sets there for the brokers."""
     own: Own
+    release: Release
 
     def read(self, written: Mapping[str, Any], owner: Path = ()) -> tuple[dict[str, Settings], tuple[Problem, ...]]:
         """Own settings by file, without those that have an error; and all problems. `owner` is the path of a host."""
@@ -104,14 +106,15 @@ class Ini:
                 found.append(Problem("unknown-file", path, what, todo=todo, at_key=True))
                 continue
             for section, option, value in ((s, o, v) for s, options in sections.items() for o, v in options.items()):
+                place = (*path, section, option)
                 problems = list(self._problems(path, section, option, sections[section]))
                 if not problems and file == self.main:
-                    problems += self._unmet((*path, section, option), sections)
+                    problems += self._unmet(place, sections)
                 if all(each.severity is Severity.WARNING for each in problems):
                     written_as = option.replace("-", "_")  # the form that Quorate and oslo.config prefer
                     text = self._written(section, written_as, value)
                     files.setdefault(file, {}).setdefault(section, {})[written_as] = text
-                    problems += oslo_options.misspelt(self.project, (*path, section, option), _words(sections))
+                    problems += oslo_options.misspelt(self.project, self.release, place, _words(sections))
                 found += problems
         return dict(files), tuple(dict.fromkeys(found))
 
@@ -174,7 +177,8 @@ class Ini:
         if oslo_options.IN_BRACKETS.fullmatch(name):
             return oslo_text(f"[{','.join(whole)}]")
         items = whole if whole != own else value if isinstance(value, list) else [value]
-        between = f"\n{option} = " if oslo_options.is_multiple(self.project, section, option) else ","
+        is_multiple = oslo_options.is_multiple(self.project, self.release, section, option)
+        between = f"\n{option} = " if is_multiple else ","
         return between.join(oslo_text(plain(item)) for item in items)
 
     def file(self, path: str, content: Text, units: tuple[str, ...], own: Settings) -> File:
@@ -185,7 +189,9 @@ class Ini:
         text = "".join(f"[{section}]\n{name} = {value}\n" for section, name, value in found if isinstance(value, str))
         request = {"project": self.project, "text": text, "names": [each[:2] for each in found]}
         program, user = "inspection/oslo_settings", self.project
-        return WithOwnSettings(path, content, 0o640, units, group=user, tested_by=program, user=user, request=request)
+        return WithOwnSettings(
+            path, content, 0o640, units, group=user, tested_by=program, user=user, request=request, release=self.release
+        )
 
 
 def _normal(section: str, option: str) -> tuple[str, str]:

@@ -11,7 +11,7 @@ from quorate.cluster.findings import Path, Problem, Severity, quoted
 from quorate.services.blocks.own_settings import risk
 
 KEPT = {
-    **{f"{project}.oslo_policy.policy_dirs": "" for project in ("keystone", "neutron", "cinder", "glance")},
+    **{f"{project}.oslo_policy.policy_dirs": "" for project in ("keystone", "neutron", "cinder", "glance", "nova")},
     "neutron.DEFAULT.service_plugins": "",
     "neutron.ml2.type_drivers": "",
     "neutron.ml2.tenant_network_types": "",

@@ -1,7 +1,7 @@
-"""The names of all options that Debian 13's OpenStack packages document, to find misspelt ones.
+"""The names of all options that OpenStack's projects document, to find misspelt ones.
 
-`PROJECT-options.txt` in a service's folder has a line for each section: [SECTION] OPTION... Plugins and drivers may
-have more options.
+`PROJECT-options.txt` in a service's folder has a line for each section: [SECTION] OPTION... A release in a virtual
+environment has `PROJECT-options-RELEASE.txt`. Plugins and drivers may have more options.
 """
 
 import difflib
@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterator, Mapping
 from functools import cache
 
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
+from quorate.cluster.releases import DEFAULT, Release
 
 SIMILAR = 0.75
 """The similarity from which an unknown section counts as a misspelt one, according to `difflib`."""
@@ -22,24 +23,25 @@ IN_BRACKETS = re.compile(
 
 
 @cache
-def options(project: str) -> Mapping[str, Mapping[str, bool]]:
+def options(project: str, release: Release = DEFAULT) -> Mapping[str, Mapping[str, bool]]:
     """By section and name: whether an option can occur several times."""
-    files = pathlib.Path(__file__).parents[1].glob(f"*/{project}-options.txt")
+    suffix = f"-{release.name}" if release.environment else ""
+    files = pathlib.Path(__file__).parents[1].glob(f"*/{project}-options{suffix}.txt")
     lines = (line.split() for file in files for line in file.read_text(encoding="utf-8").splitlines()[1:])
     return {section[1:-1]: {name.rstrip("*"): name.endswith("*") for name in names} for section, *names in lines}
 
 
-def is_multiple(project: str, section: str, option: str) -> bool:
+def is_multiple(project: str, release: Release, section: str, option: str) -> bool:
     """Whether each item of a list has a line of its own."""
-    return options(project).get(section, {}).get(option.replace("-", "_"), False)
+    return options(project, release).get(section, {}).get(option.replace("-", "_"), False)
 
 
-def misspelt(project: str, path: Path, own_sections: Collection[str]) -> Iterator[Problem]:
+def misspelt(project: str, release: Release, path: Path, own_sections: Collection[str]) -> Iterator[Problem]:
     """A warning about an option that isn't documented. `path` ends with section and option; `own_sections` are the
     site's, such as the back ends of Cinder.
     """
     section, option = (str(word) for word in path[-2:])
-    known = options(project)
+    known = options(project, release)
     name = next((each for each in known if each.lower() == section.lower()), None)
     if name is None:
         near = difflib.get_close_matches(section, known, 1, SIMILAR)

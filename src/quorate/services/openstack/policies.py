@@ -4,7 +4,7 @@ nova-compute uses its own account for port bindings, and for all work without a 
 periodic tasks, and in `quorate.node.interrupted`. The role `service` covers Placement and most of the ports.
 
 oslo.policy can replace a rule, but not extend it. So Quorate's file comes last, and repeats the site's own rule, or
-the default of 2025.1. A lab test compares these defaults with the installed ones.
+the release's default. A lab test compares these defaults with the installed ones.
 """
 
 import json
@@ -17,6 +17,7 @@ from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 
 from quorate.cluster.model import Api
+from quorate.cluster.releases import EPOXY, GAZPACHO, Release
 from quorate.services.blocks.own_settings import Default
 from quorate.services.openstack.programs import Service
 from quorate.services.parts import File
@@ -112,16 +113,32 @@ RULES = {
     },
 }
 """By project and name."""
+_SUBNET = RULES["neutron"]["get_subnet"]
+OF_RELEASE = {
+    EPOXY: RULES,
+    GAZPACHO: {
+        **RULES,
+        "neutron": {
+            **RULES["neutron"],
+            "update_port:device_id": Rule(
+                f"rule:admin_only or (role:member and {_OWN}) or rule:service_api", "rule:regular_user"
+            ),
+            "get_subnet": replace(_SUBNET, default=f"{_SUBNET.default} or rule:service_api"),
+        },
+        # With the role `service`, a compute node could swap the volumes of any server.
+        "nova": {"service_api": Rule("role:service", "is_admin:True", f"and not {HYPERVISOR}")},
+    },
+}
 
 
-def added(service: Service, declared: Api) -> Service:
+def added(service: Service, declared: Api, release: Release) -> Service:
     """The service with its rules, in a separate folder that it reads after `policy.d`."""
-    if service.project not in RULES:
+    if service.project not in OF_RELEASE[release]:
         return service
     options = declared.settings.get(posixpath.basename(service.config), {}).get("oslo_policy", {})
     is_new = str(options.get("enforce_new_defaults", service.project != "cinder")).lower() in ("true", "yes", "on", "1")
     own, rules = dict(_of_site(service.project, declared, options)), {}
-    for name, rule in RULES[service.project].items():
+    for name, rule in OF_RELEASE[release][service.project].items():
         default = rule.default if is_new or not rule.legacy else f"{rule.default} or {rule.legacy}"
         rules[name] = f"({own.get(name, default).strip() or '@'}) {rule.change}"
     folder, text = f"/etc/{service.project}/quorate.d", "".join(f'"{k}": {json.dumps(v)}\n' for k, v in rules.items())

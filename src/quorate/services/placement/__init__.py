@@ -1,6 +1,7 @@
 """Placement: the free capacity of each resource provider. It runs on every node; its data is in SQL."""
 
 from quorate.cluster.model import Api, Cluster
+from quorate.cluster.releases import EPOXY, GAZPACHO
 from quorate.services import openstack
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service
@@ -8,12 +9,14 @@ from quorate.services.parts import Part
 
 NAME = "placement"
 PORT = 8778
+WSGI = {EPOXY: "/usr/bin/placement-api", GAZPACHO: "placement.wsgi.api"}
 
 
 def blueprint(placement: Api, cluster: Cluster) -> Part:
     """Placement on the nodes of `on`."""
     migrate = ("placement-manage", "db", "sync")
-    revisions = "/usr/lib/python3/dist-packages/placement/db/sqlalchemy/alembic/versions"
+    release = cluster.release_of(NAME)
+    revisions = f"{release.library}/placement/db/sqlalchemy/alembic/versions"
     service = Service(
         name=NAME,
         project="placement",
@@ -26,9 +29,7 @@ def blueprint(placement: Api, cluster: Cluster) -> Part:
         },
         programs=(
             # The root lists the API's versions without a login.
-            Program(
-                "api", "placement-api.service", "placement-api", wsgi="/usr/bin/placement-api", port=PORT, health="/"
-            ),
+            Program("api", "placement-api.service", "placement-api", wsgi=WSGI[release], port=PORT, health="/"),
         ),
         databases=("placement_database",),
         schemas=(openstack.schema(NAME, "placement", placement.on, migrate, "placement", revisions),),

@@ -65,7 +65,7 @@ class BootstrapIdentity:
         """Runs Keystone's own command, which repairs all of this. It gets the password in its environment."""
         host = await hosts.host(self.host)
         command = ("keystone-manage", "bootstrap", "--bootstrap-region-id", self.region)
-        as_user = node_programs.as_user(self.schema.user)
+        as_user = node_programs.as_user(self.schema.user, self.schema.release)
         request = {
             "argv": [*as_user, *command],
             "environment": {"OS_BOOTSTRAP_USERNAME": ADMIN, "OS_BOOTSTRAP_PASSWORD": self.login.password},

@@ -43,7 +43,18 @@ class VerifySettings:
         """Raises Refused with all errors."""
         host, file = await hosts.host(self.host), self.file
         request = {"path": file.path, "units": file.restarts, **file.request}
-        command = ("runuser", "--user", file.user, "--", "env", "--chdir=/", "python3", "-I", "-c")
+        command = (
+            "runuser",
+            "--user",
+            file.user,
+            "--",
+            "env",
+            "--chdir=/",
+            *file.release.variables,
+            "python3",
+            "-I",
+            "-c",
+        )
         done = await host.run(*command, node.program(file.tested_by), input=json.dumps(request), timeout=TIMEOUT)
         answer = json.loads(done.stdout.splitlines()[-1])  # a service's modules may print while they load
         for each in answer["warnings"]:

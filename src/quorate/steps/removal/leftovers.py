@@ -52,6 +52,7 @@ PLACES = frozenset(
         unattended.NEEDRESTART,
         "/etc/quorate/haproxy.cfg",
         "/etc/quorate/image-paste.ini",
+        "/etc/sudoers.d/quorate-*-20??-?",
         "/etc/systemd/system/*.d/quorate.conf",
         "/etc/mysql/mariadb.conf.d/*-quorate*.cnf",
         "/etc/rabbitmq/conf.d/quorate-*.conf",
