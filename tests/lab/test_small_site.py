@@ -19,6 +19,8 @@ from tests.certificates import hand_in_public
 
 from . import directory
 from .conftest import EXAMPLES, Site, await_that, lab
+from .older_backup import restore_into_newer_keystone
+from .releasing import NEW, OLD, name_release, running, upgrade
 from .rotating import own_user, rotate_with_a_kill
 from .test_certificates import listener, opened
 from .test_changes import under_load
@@ -177,6 +179,29 @@ def test_a_backup_from_before_a_rotation_is_restored_with_the_new_passwords(smal
     assert "load" not in openstack(small, "user", "list")
     assert "stored" in openstack(small, "credential", "list")
     assert_is_rejected(small, old / "identity-admin")
+
+
+@pytest.fixture(scope="module")
+def upgraded(small: Site) -> Site:
+    name_release(small, NEW)
+    assert "`quorate upgrade`" in " ".join(small.quorate("apply", status=1).stderr.split())
+    with under_load(small):
+        assert not upgrade(small)
+    return small
+
+
+def test_keystone_gets_the_next_release_without_a_failed_request(upgraded: Site) -> None:
+    assert {running(upgraded, node, "keystone") for node in NODES} == {NEW}
+    assert not upgraded.json("plan")
+    name_release(upgraded, OLD)
+    refused = upgraded.quorate("upgrade", "--yes", status=None)
+    name_release(upgraded, NEW)
+    assert "no downgrade" in " ".join(refused.stderr.split())
+
+
+@pytest.mark.long
+def test_a_backup_of_the_old_release_is_restored_into_the_new_one(upgraded: Site) -> None:
+    restore_into_newer_keystone(upgraded)
 
 
 def test_both_addresses_fail_over(small: Site) -> None:

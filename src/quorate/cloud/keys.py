@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from quorate.backup.site_settings import save_if_outdated
+from quorate.cloud.releasing import present
 from quorate.credentials.keyring import STAGED, KeyRing, fingerprint
 from quorate.credentials.rollover import OTHER
 from quorate.errors import InputError
@@ -37,10 +38,11 @@ def are_equal(compared: Sequence[dict[str, Any]]) -> bool:
 
 def rotate(site: Site, names: Sequence[str], shown: Progress) -> list[dict[str, Any]]:
     """Rotates these repositories; without names, all of them."""
-    repositories = _chosen(site, names)
+    _chosen(site, names)  # refuses a wrong name before any connection
 
     async def turn(hosts: Hosts) -> list[dict[str, Any]]:
-        return [await _rotated(site, hosts, each, shown) for each in repositories]
+        running = await present.read(site, hosts)
+        return [await _rotated(running, hosts, each, shown) for each in _chosen(running, names)]
 
     with only_one(site.enter()):
         done = site.run(turn)

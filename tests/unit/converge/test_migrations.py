@@ -136,3 +136,16 @@ def test_a_revision_name_with_sql_is_refused(server: Server, monkeypatch: pytest
         migrate(server, ENDS)
     assert server.ask("SHOW DATABASES LIKE 'glance'") == ["glance"]
     assert server.ask("SHOW TABLES FROM glance") == []
+
+
+def test_an_expansion_stops_nothing_and_repeats_a_revision_that_was_cut_short(server: Server) -> None:
+    index = "CREATE INDEX idx_project_id ON project_endpoint_group (project_id)"
+    server.ask(
+        "CREATE DATABASE keystone; USE keystone; CREATE TABLE project_endpoint_group SELECT 7 AS project_id;"
+        f"CREATE TABLE alembic_version SELECT '47147121' AS version_num; {index}"
+    )
+    command = (*CLIENT, "keystone", f"--execute={index}; UPDATE alembic_version SET version_num = 'latest'")
+    schema = Schema("keystone", "sql", ("ctl1",), command, "keystone", ("versions",), clones=("identity-api-clone",))
+    asyncio.run(Migrate("ctl1", schema, ("ctl1",), only_expands=True).do(server, VIEW, pytest.fail))
+    assert server.ask("SELECT * FROM keystone.alembic_version") == ["latest"]
+    assert server.ask("SELECT * FROM keystone.project_endpoint_group") == ["7"]

@@ -4,6 +4,7 @@ converge     `plan` and `apply`: show and make the changes that the cluster file
 plan_output  the result of `plan` as text and JSON
 routine      `maintain`, `move` and `restart`
 upgrade      `upgrade`: package updates, one host at a time
+release      `upgrade` to the next release of OpenStack
 effects      the effects of a change on clients
 rotate       `rotate`: replace passwords, keys and certificates
 keys         `keys`: compare and rotate the keys of the Identity service

@@ -8,8 +8,9 @@ import typer
 from quorate import terminal
 from quorate.cli.progress import progress
 from quorate.cli.site import ClusterFile, Yes
+from quorate.cloud.releasing import present
 from quorate.errors import InputError
-from quorate.operations.copies import OfBrokers, OfVolume, of_service
+from quorate.operations.copies import OfBrokers, OfOvn, OfVolume, of_service
 from quorate.site import DEFAULT_FILE, Site
 from quorate.site.locks import only_one
 
@@ -32,6 +33,8 @@ def recover(
     site = Site.open(file)
     copies = of_service(site, service, node)
     site.enter()
+    if isinstance(copies, OfOvn):  # it runs a tool of Neutron
+        copies = OfOvn(present.site(site))
     if node is None:
         choices = asyncio.run(copies.choices())
         for name, lines in choices.items():

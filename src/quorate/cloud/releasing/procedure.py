@@ -118,7 +118,9 @@ class Upgrade:
         for stage in stages:
             self.shown.note(f"Stage {self.route.of(self.site.design).index(stage) + 1}: {stage.title}")
             await self._converge(site := self.route.after(self.site, stage), hosts, stage)
-            await self._await_health(site, hosts)
+            # The compute nodes follow the last one. An earlier run may have broken one, which must get its correction.
+            if stage.is_reversible or stage != stages[-1]:
+                await self._await_health(site, hosts)
 
     async def _converge(self, site: Site, hosts: Hosts, stage: Stage) -> None:
         if work := live.planned(site.design, await live.read(hosts, site.design)):
