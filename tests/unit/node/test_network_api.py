@@ -21,6 +21,7 @@ MODULES = {
     "class get_context_manager:\n    def dispose_pool(self):\n        print('disposed', os.getpid())\n",
     "neutron/server/__init__.py": "def boot_server(load):\n    return load()\n",
     "neutron/api/wsgi.py": "class WorkerService:\n    pass\n",
+    "neutron/common/wsgi_utils.py": "FIRST_WORKER_ID = 1\n",
     "futurist/__init__.py": "",
     "futurist/_thread.py": "class ThreadWorker:\n    MAX_IDLE_FOR = 1\n",
     "neutron/common/config.py": "import os\n"
@@ -33,7 +34,8 @@ def test_the_program_is_loaded_once_and_each_process_connects(tmp_path: Path) ->
     for path, content in MODULES.items():
         (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / path).write_text(content)
-    write_modules(tmp_path, "patches/launchers/network_api", COLD | {"patches/corrections/guest_resolvers": NO_PATCH})
+    unpatched = {f"patches/corrections/{name}": NO_PATCH for name in ("guest_resolvers", "newer_routers")}
+    write_modules(tmp_path, "patches/launchers/network_api", COLD | unpatched)
     (tmp_path / "entry.py").write_text(node.source("patches/launchers/network_api"))
     services = "{database: , messaging: , identity: , network: }"
     cluster = load(f"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {services}\n".encode(), "lab.yaml")

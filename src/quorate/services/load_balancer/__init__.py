@@ -27,8 +27,9 @@ SYNCHRONISE = Task(
 
 def blueprint(balancer: Api, cluster: Cluster) -> Part:
     """Octavia on the nodes of `on`."""
+    release = cluster.release_of(NAME)
     migrate = ("octavia-db-manage", "upgrade", "head")
-    revisions = "/usr/lib/python3/dist-packages/octavia/db/migration/alembic_migrations/versions"
+    revisions = f"{release.library}/octavia/db/migration/alembic_migrations/versions"
     api = Program("api", "octavia-api.service", "octavia-api", ENTRY, port=PORT, health="/")
     agent = Program("agent", "octavia-driver-agent.service", "octavia-driver-agent", command=(AGENT,))
     service = Service(
@@ -40,8 +41,8 @@ def blueprint(balancer: Api, cluster: Cluster) -> Part:
         packages=("python3-ovn-octavia-provider",),
         files=(
             launcher(ENTRY, "patches/launchers/balancer_api", restarts=(api.unit,)),
-            launcher(AGENT, "patches/launchers/balancer_agent", restarts=(agent.unit, api.unit)),
-            launcher(SYNC, "patches/launchers/balancer_sync"),
+            launcher(AGENT, "patches/launchers/balancer_agent", (agent.unit, api.unit), release),
+            launcher(SYNC, "patches/launchers/balancer_sync", release=release),
             File(CERTIFICATE, (Secret(ovn.SECRET),), 0o640, (api.unit,), group="octavia"),
         ),
         schemas=(openstack.schema(NAME, "octavia", balancer.on, migrate, "octavia", revisions),),
@@ -71,7 +72,7 @@ def settings(cluster: Cluster) -> Settings:
         "database": openstack.sql(NAME, "octavia", cluster),
         "keystone_authtoken": openstack.authtoken(NAME, "octavia", cluster),
         "service_auth": user,
-        # The provider ignores `valid_interfaces` here. If Neutron is down at its start, it never finds the version.
+        # If Neutron is down at its start, the provider never finds the version.
         "neutron": user | {"endpoint_override": openstack.internal_url(network.PORT, cluster) + "/v2.0"},
         "oslo_middleware": openstack.BEHIND_FRONT,
         "oslo_messaging_notifications": {"driver": "noop"},

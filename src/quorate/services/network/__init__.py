@@ -7,6 +7,7 @@ ovn            OVN's databases for Neutron
 relay          restricted access to the southbound one, for compute nodes
 chassis        Open vSwitch and OVN's controller, for compute nodes and gateways
 after_restore  makes OVN and Nova agree with Neutron
+releases       the options that differ between releases
 """
 
 from collections.abc import Collection
@@ -17,7 +18,8 @@ from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration
 from quorate.services.network import after_restore, chassis, ovn, relay
-from quorate.services.openstack import Program, Service, Settings
+from quorate.services.network.releases import VARIANTS as VARIANTS
+from quorate.services.openstack import Program, Service, Settings, pipelines
 from quorate.services.parts import Part, join
 
 NAME = "network"
@@ -26,13 +28,13 @@ CONFIG = "/etc/neutron/neutron.conf"
 ENTRY = "/usr/lib/quorate/network_api.py"
 WORKERS = "/usr/lib/quorate/network_workers.py"
 USUAL_MTU = 1500
-PACKAGES = "/usr/lib/python3/dist-packages/neutron"
 
 
 def blueprint(network: NetworkService, cluster: Cluster) -> Part:
     """Neutron's programs on the nodes of `on`, and OVN's databases."""
+    release = cluster.release_of(NAME)
     migrate = ("neutron-db-manage", "--config-file", CONFIG, "upgrade", "heads")
-    revisions = f"{PACKAGES}/db/migration/alembic_migrations/versions"
+    revisions = f"{release.library}/neutron/db/migration/alembic_migrations/versions"
     api = Program(
         "api",
         "neutron-api.service",
@@ -61,7 +63,7 @@ def blueprint(network: NetworkService, cluster: Cluster) -> Part:
         packages=("neutron-common",),
         files=(
             launcher(ENTRY, "patches/launchers/network_api", restarts=(api.unit,)),
-            launcher(WORKERS, "patches/launchers/network_workers", restarts=(workers.unit, api.unit)),
+            launcher(WORKERS, "patches/launchers/network_workers", (workers.unit, api.unit), release),
         ),
         messaging=True,
         schemas=(openstack.schema(NAME, "neutron", network.on, migrate, "neutron", revisions),),
@@ -89,6 +91,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
         "DEFAULT": {
             **openstack.LOGGING,
             "state_path": "/var/lib/neutron",
+            **pipelines.option(NAME, "neutron", cluster),
             "core_plugin": "ml2",
             "service_plugins": Default("ovn-router,qos,trunk,port_forwarding"),
             # OVN answers DHCP itself. By default, each new port causes a search for agents, and two warnings.

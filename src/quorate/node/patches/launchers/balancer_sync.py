@@ -2,7 +2,7 @@
 """Makes OVN's load balancers equal to Octavia's. Run it as Octavia's user, on a host with the driver agent.
 
 The provider's own tool ends before its thread has restored the floating IPs, and deletes no load balancer.
-It also fails after it has created one, because it nests the results.
+In 2025.1, it also fails after it has created one, because it nests the results.
 """
 
 from importlib import import_module
@@ -26,7 +26,7 @@ def flattened(status: dict[str, Any]) -> dict[str, list[Any]]:
     return found
 
 
-@wraps("ovn_octavia_provider.helper", "OvnProviderHelper._update_status_to_octavia(self, status)")
+@wraps("ovn_octavia_provider.helper", "OvnProviderHelper._update_status_to_octavia(self, status)", only="2025.1")
 def report_flat(report: Any, self: Any, status: dict[str, Any]) -> Any:
     """Reports results as Octavia expects them."""
     return report(self, flattened(status))

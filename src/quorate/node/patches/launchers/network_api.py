@@ -8,9 +8,9 @@ Here the program is loaded once, and each process only makes its connections.
 from importlib import import_module
 from typing import Any
 
-from quorate.node.patches.corrections import guest_resolvers
+from quorate.node.patches.corrections import guest_resolvers, newer_routers
 from quorate.node.patches.savings import idle_threads, policy_checks, warm_start
-from quorate.node.patches.targets import install
+from quorate.node.patches.targets import install, sets
 
 callbacks = import_module("neutron_lib.callbacks.registry")
 events = import_module("neutron_lib.callbacks.events")
@@ -19,6 +19,8 @@ database = import_module("neutron_lib.db.api")
 server = import_module("neutron.server")
 worker = import_module("neutron.api.wsgi").WorkerService
 """Tells Neutron's plugins that the process is one of the API."""
+LOADER = sets("neutron.common.wsgi_utils", "FIRST_WORKER_ID", to=0, only="2026.1")
+"""The plugin `network_segment_range` creates its default ranges only if this process of uWSGI loads it."""
 
 
 def load() -> Any:
@@ -38,6 +40,6 @@ def connect() -> None:
 
 uwsgi: Any = import_module("uwsgi")
 share = uwsgi.post_fork_hook  # `quorate.node.patches.savings.shared_memory`
-install(guest_resolvers, idle_threads, policy_checks)
+install(LOADER, guest_resolvers, newer_routers, idle_threads, policy_checks)
 application = server.boot_server(load)
 uwsgi.post_fork_hook = connect

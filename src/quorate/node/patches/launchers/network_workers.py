@@ -8,11 +8,11 @@ processor time. Here it is loaded once, and each worker is a process that is mad
 import gc
 from importlib import import_module
 
-from quorate.node.patches.corrections import guest_resolvers
-from quorate.node.patches.targets import install
+from quorate.node.patches.corrections import guest_resolvers, newer_routers
+from quorate.node.patches.targets import install, release
 
-programs = import_module("neutron.cmd.eventlet.server")
-"""Also prepares Python's standard library for eventlet, which must happen before anything else is loaded."""
+programs = import_module({"2025.1": "neutron.cmd.eventlet.server", "2026.1": "neutron.cmd.server"}[release()])
+"""Also prepares Python for eventlet or for threads, which must happen before anything else is loaded."""
 manager = import_module("neutron.manager")
 service = import_module("neutron.service")
 extensions = import_module("neutron.api.extensions")
@@ -27,5 +27,5 @@ def work() -> None:
     service.start_plugins_workers().wait()
 
 
-install(guest_resolvers)
+install(guest_resolvers, newer_routers)
 programs.server.boot_server(work)
