@@ -7,7 +7,7 @@ import pytest
 from quorate.cluster.loading import load
 from quorate.drill.server.first import HOST
 from quorate.node import shipping
-from quorate.operations import updates
+from quorate.steps.host.patch_targets import patch_targets
 
 from .conftest import Site, make_ready
 from .test_ceph_cloud import first
@@ -19,7 +19,7 @@ CHECK = "import io, sys; _, text, request = sys.argv; sys.stdin = io.StringIO(re
 def test_each_target_is_as_declared(reference: Site) -> None:
     cluster = load(reference.file.read_bytes(), "")
     wrong = ("patches/safety/wrong", "nova.rpc", "deleted")  # shows that the check finds the packages
-    request = json.dumps({"root": "/", "declared": [*updates.patch_targets(), wrong]})
+    request = json.dumps({"root": "/", "declared": [*patch_targets(), wrong]})
     for name in (next(iter(cluster.nodes)), next(iter(cluster.compute_nodes))):
         answer = reference.on(name, "python3", "-ISWignore", "-c", CHECK, shipping.program("patches/checking"), request)
         expected = "Quorate's patch safety/wrong needs nova.rpc.deleted, but that doesn't exist."

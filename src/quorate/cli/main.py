@@ -34,6 +34,7 @@ MODULES = {
     "move": "changing.routine",
     "restart": "changing.routine",
     "upgrade": "changing.upgrade",
+    "packages": "files.packages",
     "verify": "testing.verify",
     "recover": "changing.recover",
     "clean": "changing.clean",

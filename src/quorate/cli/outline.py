@@ -20,6 +20,7 @@ TASKS = {
         "move": "Switch a service over to another node.",
         "restart": "Restart a service on the controllers: one at a time, if it has several instances.",
         "upgrade": "Install package updates on all hosts, one at a time, with a reboot where it is needed.",
+        "packages": "List, renew and pin the Python packages of OpenStack. Changes no host.",
         "rotate": "Replace passwords, keys and certificates while the cloud runs.",
         "keys": "Compare and rotate the keys of the Identity service.",
         "clean": "Delete databases, volumes and copies of data that are set aside.",

@@ -16,7 +16,7 @@ from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts, states_of
 from quorate.hosts.turns import AT_ONCE
-from quorate.live import State, double_servers, parts, protection, reserves
+from quorate.live import State, double_servers, environments, parts, protection, releases, reserves
 from quorate.live.protection import Protection
 from quorate.live.settling import EVERY
 from quorate.node.health import conditions, members
@@ -69,6 +69,8 @@ class Health:
     protection: Protection | None = None
     """None without `evacuate`."""
     parts: list[Condition] = field(default_factory=list)
+    openstack: dict[str, environments.Software] = field(default_factory=dict)
+    """By host."""
 
     @property
     def verdict(self) -> str:
@@ -134,7 +136,10 @@ async def look(site: Site, hosts: Hosts, *, twice: bool = False) -> Health:
         (found, view), (doubled, silent, spare) = await asyncio.gather(of_cluster(), of_hosts())
     spare = {name: each.reserves for name, each in view.items() if each.reserves} | spare
     up = [name for name, word in found.compute_nodes.items() if word == members.UP and name not in design.hosts]
+    standing = releases.interpret(design, view)
+    openstack = environments.interpret(design, standing, spare)
     warnings = [
+        *environments.warnings(site.cluster, standing, openstack),
         *backup_warnings.of_running(site, found.state),
         *await _after_restore(site, hosts),
         *(f"{name} doesn't answer over SSH, so a server may run twice unnoticed." for name in up if name in silent),
@@ -147,7 +152,8 @@ async def look(site: Site, hosts: Hosts, *, twice: bool = False) -> Health:
         *(Condition("server", "", "", DOWN, each) for each in doubled),
         *reserves.outages(design, spare, time.time()),
     ]
-    return replace(found, missing=_texts(urgent, DOWN) + found.missing, warnings=warnings, parts=urgent + found.parts)
+    missing = _texts(urgent, DOWN) + found.missing
+    return replace(found, missing=missing, warnings=warnings, parts=urgent + found.parts, openstack=openstack)
 
 
 async def _after_restore(site: Site, hosts: Hosts) -> list[str]:
@@ -169,7 +175,7 @@ async def _of_controllers(site: Site, hosts: Hosts) -> tuple[Health, Mapping[str
         brief=True,
     )
     requests = {
-        name: own | more | Request(reserves=json.dumps(reserves.request(design, name)))
+        name: own | more | releases.request(design, name) | Request(reserves=json.dumps(reserves.request(design, name)))
         for name, own in live.requests(design).items()
     }
     answers = await inspect_hosts(hosts, requests)

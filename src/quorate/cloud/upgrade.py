@@ -1,7 +1,7 @@
 """Package updates of a whole site: what blocks them, and the hosts in turn."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Protocol
 
 from quorate.backup import failures
@@ -32,6 +32,7 @@ class Plan:
     terms: Terms = draining.USUAL
     before: Audit | None = None
     """None if no host with servers is due."""
+    revert: bool = False
 
 
 class Operator(Protocol):
@@ -55,24 +56,34 @@ async def announce(
     shown: Progress,
     *,
     stop_servers: bool,
+    revert: bool = False,
 ) -> Plan:
-    """Shows the updates and their effects. Raises Refused with all blockers."""
+    """Shows the updates and their effects. Raises Refused with all blockers.
+
+    `revert` needs no healthy cloud, because a fault is its usual reason.
+    """
     async with site.hosts() as hosts:
         with shown.phase("Look for updates"):
-            found = await upgrading.survey(site, hosts, only)
+            found = await upgrading.survey(site, hosts, only, revert=revert)
         operator.updates(found)
         plan = Plan([each for each in found if each.is_due])
         blockers = [f"{each.name}: {blocker}" for each in found for blocker in each.blockers]
+        if revert and not plan.due and not blockers:
+            raise Refused(
+                "no host has a previous environment to return to",
+                means="`--revert` undoes only the upgrade to the present lock, and no update of Debian's packages.",
+                todo="For other versions, run `quorate packages pin`, and then `quorate upgrade`.",
+            )
         if plan.due and not blockers:
             blockers += await _without_backup(hosts, backup_hosts)
         is_new = bool(plan.due) and not plan.due[0].has_begun
-        if is_new:
+        if is_new and not revert:
             blockers += await _faults(site, hosts)
         if plan.due and not blockers:
             plan = await _with_servers(site, hosts, plan.due, operator, stop_servers=stop_servers)
         if is_new and not blockers:
             expected = []
-            for each in plan.due:
+            for each in plan.due[:1] if revert else plan.due:  # the cloud may spare no other before its repair
                 try:
                     expected += (await draining.maintain(site, hosts, each.name, terms=plan.terms)).effects
                 except Refused as error:
@@ -82,7 +93,7 @@ async def announce(
     if reasons := "".join(f"\n  - {each}" for each in blockers):
         todo = "Solve that, and run this command again."
         raise Refused(f"the upgrade is blocked:{reasons}", means="No package was changed.", todo=todo)
-    return plan
+    return replace(plan, revert=revert)
 
 
 async def _with_servers(
@@ -113,6 +124,7 @@ async def _without_backup(hosts: Hosts, names: Sequence[str]) -> list[str]:
 async def carry_out(site: Site, plan: Plan, shown: Progress) -> Stuck:
     """Returns the hosts that it had to leave out. Before it drains the first one, it checks the packages of all."""
     due, left_out = plan.due, {}
+    environments = {each.name: each.environment for each in due if each.environment}
     async with site.hosts() as hosts:
 
         async def download(name: str) -> None:
@@ -122,15 +134,25 @@ async def carry_out(site: Site, plan: Plan, shown: Progress) -> Stuck:
             host = await hosts.host(name)
             await updates.check_patches(host, await updates.available(host), say, "No package was changed.")
 
-        with shown.phase("Download the packages") as say:
-            await in_turns(hosts, [each.name for each in due if not each.has_begun], download)
-            await in_turns(hosts, [each.name for each in due], check)
+        async def prepare(name: str) -> None:
+            await environments[name].prepare(await hosts.host(name), say)
+
+        with shown.phase("Check the packages" if plan.revert else "Download the packages") as say:
+            if not plan.revert:
+                await in_turns(hosts, [each.name for each in due if not each.has_begun], download)
+                await in_turns(hosts, [each.name for each in due if each.uses_debian], check)
+            await in_turns(hosts, environments, prepare)
+        # A fault of the new packages may last until all hosts are back.
+        is_faulty = plan.revert and bool(await _faults(site, hosts))
         for each in due:
             with shown.phase(f"Upgrade {each.name}") as say, hosts.briefly(each.name):
-                if stuck := await upgrading.upgrade(site, hosts, each.name, say, plan.terms):
+                if stuck := await upgrading.upgrade(
+                    site, hosts, each.name, say, plan.terms, each.environment, revert=plan.revert
+                ):
                     left_out[each.name] = stuck
-                say("waiting until the cloud is healthy")
-                await _await_health(site, hosts, each.name)
+                if not is_faulty or each is due[-1]:
+                    say("waiting until the cloud is healthy")
+                    await _await_health(site, hosts, each.name)
         if plan.before:
             with shown.phase("Compare the records with the compute nodes") as say:
                 await maintenance.warn_of_changes(site, hosts, plan.before, say)

@@ -40,7 +40,7 @@ from quorate.steps import locks
 from quorate.steps.data import broker_accounts
 from quorate.steps.data.compute_nodes import SetZone
 from quorate.steps.data.databases import HYPERVISORS, sql_state, why_no_sql
-from quorate.steps.host import clocks, hypervisors, own_settings, paths, programs
+from quorate.steps.host import clocks, environment, hypervisors, own_settings, paths, programs
 from quorate.steps.host.files import in_transfers, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
@@ -141,7 +141,10 @@ class ComputeNodes:
 
     def __init__(self, cluster: Cluster, design: Design, secret: Callable[[str], bytes], hosts: Hosts) -> None:
         self._cluster, self._design, self._secret, self._hosts = cluster, design, secret, hosts
-        self._steps = {name: steps(host, secret) for name, host in design.compute_hosts.items()}
+        self._steps = {
+            name: (*steps(host, secret), *environment.steps(cluster, design, host))
+            for name, host in design.compute_hosts.items()
+        }
         for name in self._steps.keys() & design.hosts.keys():  # the steps of a controller include these
             shared = (InstallPython, clocks.InstallChrony, programs.InstallPrograms)
             self._steps[name] = tuple(each for each in self._steps[name] if not isinstance(each, shared))

@@ -31,7 +31,7 @@ from quorate.steps.data import (
 from quorate.steps.data.first import ChooseFirst
 from quorate.steps.data.keys import WriteKeys
 from quorate.steps.data.migrations import Migrate
-from quorate.steps.host import clocks, own_settings, paths, programs, users
+from quorate.steps.host import clocks, environment, own_settings, paths, programs, users
 from quorate.steps.host.files import WriteFile, write
 from quorate.steps.host.packages import InstallPackages, InstallPython
 from quorate.steps.host.units import SetUnits, StartUnits
@@ -61,6 +61,7 @@ def whole(cluster: Cluster, design: Design, secret: Callable[[str], bytes]) -> t
     """Every step of the controllers: those of the design, and those for the site's clocks and stores."""
     own = (*map(clocks.InstallChrony, cluster.nodes), *steps(design, secret), *type_steps(cluster, design, secret))
     own += (*openid.steps(cluster, secret), *broker_accounts.steps(cluster, design, secret))
+    own += tuple(step for host in design.hosts.values() for step in environment.steps(cluster, design, host))
     return (*own, *ceph_steps(cluster, own, secret), *store_steps(cluster, own))
 
 

@@ -22,6 +22,13 @@ from quorate.lab.seed import links_of
 from quorate.lab.spec import LAB_NETWORK, TUNNELS, BmcSpec, DropSpec, LabSpec, NetworkSpec, Nodes
 
 _CLONE_NEWNET = 0x40000000  # setns(2)
+_origin: list[int] = []
+"""An open file of the namespace that this process has left."""
+
+
+def outside() -> list[str]:
+    """The words before a command that needs this machine's own network, such as a download."""
+    return ["nsenter", f"--net=/proc/{os.getpid()}/fd/{_origin[0]}"] if _origin else []
 
 
 class Namespace:
@@ -37,6 +44,8 @@ class Namespace:
 
     def enter(self) -> None:
         """Moves this process into the namespace; call it before any thread is started. Raises LabError."""
+        if not _origin:
+            _origin.append(os.open("/proc/thread-self/ns/net", os.O_RDONLY))
         with self.path.open() as file:
             libc = ctypes.CDLL(None, use_errno=True)
             if libc.setns(file.fileno(), _CLONE_NEWNET):

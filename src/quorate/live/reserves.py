@@ -13,6 +13,7 @@ from quorate.design.model import Design
 from quorate.errors import HostError
 from quorate.hosts import Hosts
 from quorate.hosts.turns import in_turns
+from quorate.live import environments
 from quorate.node.health.conditions import DOWN, Condition
 from quorate.services import front
 
@@ -24,7 +25,7 @@ def request(design: Design, name: str) -> dict[str, list[str]]:
     """That for one host."""
     host = design.all_hosts[name]
     jobs = [purge.SERVICE for each in host.units if each.name == purge.UNIT]
-    return monitoring.reserves(host.files, design.volumes) | {"jobs": jobs}
+    return monitoring.reserves(host.files, design.volumes) | {"jobs": jobs} | environments.request(design, name)
 
 
 async def ask(hosts: Hosts, design: Design, names: Collection[str]) -> dict[str, Any]:

@@ -8,6 +8,8 @@ routine          `maintain`, `move` and `restart`, with their checks and effects
 draining         `maintain` for a host with servers or routers
 gateways         the handover of routers
 updates          the package updates that a host can get
+environment_updates
+                 those of OpenStack's virtual environment
 upgrading        the upgrade of one host
 standby          the standby of a node
 switching        the switch-over of a service

@@ -3,14 +3,13 @@
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
-from functools import cache
 
 from quorate.cluster.keys.schema import ENGINES
+from quorate.cluster.releases import DEFAULT
 from quorate.errors import Refused
 from quorate.hosts import Host
-from quorate.node import shipping
-from quorate.node.patches import checking
 from quorate.progress import Say
+from quorate.steps.host import patch_targets
 from quorate.steps.host.packages import APT, INSTALL_TIMEOUT, NONINTERACTIVE
 
 UPGRADE = (*APT, "upgrade", "--with-new-pkgs", "--no-install-recommends")
@@ -71,24 +70,13 @@ async def download(host: Host) -> None:
     await host.run(*UPGRADE, "--download-only", under=NONINTERACTIVE, timeout=INSTALL_TIMEOUT)
 
 
-@cache
-def patch_targets() -> list[tuple[str, str, str]]:
-    """What the patches of OpenStack declare: the patch, the module and the target."""
-    patches = sorted(each for each in shipping.modules() if each.startswith(("patches/", "interrupted/")))
-    return [(name, *each) for name in patches for each in checking.declared(shipping.source(name))]
-
-
 async def check_patches(host: Host, found: Updates, say: Say, means: str, root: str = "/") -> None:
     """Raises Refused if a service couldn't start with these updates. It changes nothing."""
     if not (versions := {name: new for name, (_, new) in found.versions.items() if "python" in name}):
         return
-    request = {"root": root, "declared": patch_targets(), "updates": versions}
-    answer = await host.python(shipping.program("patches/checking"), request, timeout=INSTALL_TIMEOUT)
-    for each in answer["warnings"]:
-        say(f"{host.name}: {each} The service will run without this saving.")
-    if answer["errors"]:
+    if errors := await patch_targets.missing(host, root, DEFAULT, versions, say):
         raise Refused(
-            "\n  - ".join(["with the updates, OpenStack's services wouldn't start:", *answer["errors"]]),
+            "\n  - ".join(["with the updates, OpenStack's services wouldn't start:", *errors]),
             where=host.name,
             means=means,
             todo="Use a release of Quorate that supports them. Or run `apt-mark hold PACKAGE` on the hosts, for the "

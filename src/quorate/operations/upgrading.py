@@ -16,7 +16,7 @@ from quorate.hosts.pacemaker import DAEMONS
 from quorate.hosts.turns import in_turns
 from quorate.hosts.waiting import until
 from quorate.node.tasks import maintenance
-from quorate.operations import draining, routine, updates
+from quorate.operations import draining, environment_updates, routine, updates
 from quorate.operations.draining import USUAL, ServersStay, Terms
 from quorate.operations.updates import Updates
 from quorate.progress import Say
@@ -48,48 +48,77 @@ class Candidate:
     blockers: tuple[str, ...] = ()
     has_begun: bool = False
     reboots: bool = False
+    environment: environment_updates.Update | None = None
+    uses_debian: bool = True
+    """Whether its OpenStack is that of Debian's packages."""
 
     @property
     def is_due(self) -> bool:
         """Whether there is anything to do."""
-        return bool(self.updates.versions) or self.has_begun or self.reboots
+        return bool(self.updates.versions or self.environment) or self.has_begun or self.reboots
 
 
-async def survey(site: Site, hosts: Hosts, only: Sequence[str] = ()) -> list[Candidate]:
-    """These hosts, or all: an unfinished one first, then the controllers. Changes only apt's lists."""
+async def survey(site: Site, hosts: Hosts, only: Sequence[str] = (), *, revert: bool = False) -> list[Candidate]:
+    """These hosts, or all: an unfinished one first, then the controllers. Changes only apt's lists.
+
+    `revert` has the opposite order, so it begins with the host that was changed last. It leaves Debian's packages out.
+    """
 
     async def one(name: str) -> Candidate:
         try:
-            return await _examine(await hosts.host(name))
+            return await _examine(site, await hosts.host(name), revert)
         except HostError as error:
             return Candidate(name, Updates({}), (error.what,))
 
     names = [each for each in site.cluster.all_hosts if each in only or not only]
-    return sorted(await in_turns(hosts, names, one), key=lambda each: not each.has_begun)
+    return sorted(await in_turns(hosts, names[::-1] if revert else names, one), key=lambda each: not each.has_begun)
 
 
-async def _examine(host: Host) -> Candidate:
+async def _examine(site: Site, host: Host, revert: bool) -> Candidate:
     if has_begun := await _exists(host, f"{marks.FOLDER}/{BEGUN}"):
         await locks.run_locked(host, BEGUN, "true", timeout=INSTALL_TIMEOUT)  # dpkg may still run
-    await updates.refresh(host)
-    found = await updates.available(host)
+    environment, found = await environment_updates.available(site.cluster, host, revert=revert), Updates({})
+    if not revert:
+        await updates.refresh(host)
+        found = await updates.available(host)
+    elif not environment and not has_begun:
+        return Candidate(host.name, found)
     blockers = [*found.blockers()]
-    if not has_begun and (await host.run("dpkg", "--audit", check=False)).stdout:
+    if (revert or not has_begun) and (await host.run("dpkg", "--audit", check=False)).stdout:
         blockers.append("an earlier installation is incomplete. `dpkg --audit` shows what to do.")
     free = (await host.run("df", "--block-size=1", "--output=avail", "/usr", "/var")).stdout.split()[1:]
     if found.versions and min(map(int, free)) < SPACE:
         blockers.append("/usr and /var need 1 GiB of free space. Try `apt-get clean`.")
-    return Candidate(host.name, found, tuple(blockers), has_begun, found.need_reboot or await _awaits_reboot(host))
+    reboots, uses_debian = (
+        found.need_reboot or await _awaits_reboot(host),
+        _uses_debian(site.design.all_hosts[host.name]),
+    )
+    return Candidate(host.name, found, tuple(blockers), has_begun, reboots, environment, uses_debian)
 
 
-async def upgrade(site: Site, hosts: Hosts, name: str, say: Say, terms: Terms = USUAL) -> dict[str, str]:
+def _uses_debian(host: HostDesign) -> bool:
+    return not any(each.environment for each in host.releases)
+
+
+async def upgrade(
+    site: Site,
+    hosts: Hosts,
+    name: str,
+    say: Say,
+    terms: Terms = USUAL,
+    environment: environment_updates.Update | None = None,
+    *,
+    revert: bool = False,
+) -> dict[str, str]:
     """Returns the servers that have prevented its updates or its reboot, each with the reason.
 
     Raises Refused or HostError. Only then does the host stay out of service.
     """
     host, stuck, stopped = await hosts.host(name), {}, list[str]()
-    if not await _exists(host, f"{marks.FOLDER}/{RETURNING}") or (await updates.available(host)).versions:
-        stuck = await _free(site, hosts, name, say, terms) or await _renew(site, hosts, name, say, terms, stopped)
+    is_returning = not environment and await _exists(host, f"{marks.FOLDER}/{RETURNING}")
+    if not is_returning or (not revert and (await updates.available(host)).versions):
+        stuck = await _free(site, hosts, name, say, terms)
+        stuck = stuck or await _renew(site, hosts, name, say, terms, stopped, environment, revert)
         await marks.make(await hosts.host(name), RETURNING)
     await (await draining.end_maintenance(site, hosts, name, REASON)).do(say)
     await routine.wait_for_services(hosts, site.design, say)
@@ -117,13 +146,23 @@ async def _free(site: Site, hosts: Hosts, name: str, say: Say, terms: Terms) -> 
     return {}
 
 
-async def _renew(site: Site, hosts: Hosts, name: str, say: Say, terms: Terms, stopped: list[str]) -> dict[str, str]:
+async def _renew(
+    site: Site,
+    hosts: Hosts,
+    name: str,
+    say: Say,
+    terms: Terms,
+    stopped: list[str],
+    environment: environment_updates.Update | None,
+    revert: bool,
+) -> dict[str, str]:
     """Adds to the `stopped` servers. Returns those that prevent a reboot."""
     host, late = await hosts.host(name), list[str]()
     await routine.wait_for_services(hosts, site.design, say)
     if name in site.cluster.nodes:
         await host.run("systemctl", "stop", *DAEMONS, timeout=RESTART_TIMEOUT)
-    await _install(host, site.design.all_hosts[name], say)
+    if not revert:
+        await _install(host, site.design.all_hosts[name], say)
     reboots = await _awaits_reboot(host)
     if name in site.cluster.compute_nodes:
         # A user can start a stopped server on a disabled node, as long as nova-compute runs.
@@ -133,6 +172,8 @@ async def _renew(site: Site, hosts: Hosts, name: str, say: Say, terms: Terms, st
             say(f"stopping servers: {', '.join(running)}")
             await guests.shut_down(host, running)  # Nova doesn't notice that, and resumes them at its start
             stopped += running
+    if environment:
+        await environment.switch(host, say)
     if reboots and not late:
         say("rebooting")
         await _reboot(hosts, name)
@@ -147,7 +188,8 @@ async def _install(host: Host, design: HostDesign, say: Say) -> None:
     found = await updates.available(host)  # apt's timer may have changed the lists
     if blocker := next(found.blockers(), None):
         raise HostError(blocker, where=host.name, todo="Then run `quorate upgrade` again.")
-    await updates.check_patches(host, found, say, STAYS_OUT)
+    if _uses_debian(design):
+        await updates.check_patches(host, found, say, STAYS_OUT)
     if found.need_reboot:
         await marks.make(host, REBOOT + await _boot(host))
     say(f"installing packages: {len(found.versions)}")

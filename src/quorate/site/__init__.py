@@ -32,6 +32,7 @@ from quorate.credentials.secrets import Secrets, write_new
 from quorate.design import health, secret_names, work_out
 from quorate.design.model import Design
 from quorate.design.pacemaker import AUTHKEY
+from quorate.environments import lock
 from quorate.errors import InputError
 from quorate.hosts import Endpoint, Hosts
 from quorate.lab import Lab
@@ -66,6 +67,7 @@ def load(path: Path) -> tuple[Loaded, Design]:
     """
     loaded = read(read_file(path), str(path))
     cluster, problems = own_files.with_contents(loaded.cluster, path.parent)
+    cluster = cluster.model_copy(update={"package_locks": lock.texts_in(path.with_suffix(".quorate"))})
     design = work_out(cluster)
     for problem in (*problems, *design.problems):
         loaded.places.find(problem)

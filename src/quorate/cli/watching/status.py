@@ -8,6 +8,7 @@ from rich.table import Table
 from quorate import terminal
 from quorate.cli.site import ClusterFile, Format, Output
 from quorate.cloud import health
+from quorate.cluster.releases import DEFAULT
 from quorate.design.model import Design, ServiceDesign
 from quorate.hosts.facts import GaleraState
 from quorate.live import Replica, State
@@ -34,6 +35,7 @@ def status(file: ClusterFile = DEFAULT_FILE, output: Output = Format.TEXT) -> No
         unneeded = [aside.as_json(each) for each in found.set_aside]
         whole = {"ready": not missing, "missing": missing, **dataclasses.asdict(state), "set_aside": unneeded}
         whole |= {"compute_nodes": found.compute_nodes, "verdict": found.verdict, "parts": [*map(vars, found.parts)]}
+        whole["openstack"] = {name: vars(each) for name, each in found.openstack.items()}
         if servers := found.protection:
             whole["protection"] = {
                 "running": servers.running,
@@ -94,6 +96,9 @@ def show(design: Design, found: health.Health) -> None:
             table.add_row(name, judged(word, word == members.UP))
         console.print()
         console.print(table)
+    if found.openstack:
+        console.print()
+        console.print(_releases(found))
     if groups := found.groups():
         table = Table("Part", "State", box=None)
         for title, states in groups.items():
@@ -109,6 +114,17 @@ def show(design: Design, found: health.Health) -> None:
         console.print(red("✗"), each)
     for each in found.warnings:
         console.print("!", each)
+
+
+def _releases(found: health.Health) -> Table:
+    alike: dict[tuple[str, str], list[str]] = {}
+    for name, each in found.openstack.items():
+        packages = ", ".join(each.environments) or ("Debian's" if each.releases == [DEFAULT.name] else "-")
+        alike.setdefault((" and ".join(each.releases) or "unknown", packages), []).append(name)
+    table = Table("OpenStack", "Packages", "Hosts", box=None)
+    for row, names in alike.items():
+        table.add_row(*row, listed(names))
+    return table
 
 
 def _part(state: str, hosts: list[str]) -> Part:

@@ -1,7 +1,7 @@
 """What runs out by itself: space in file systems, and the validity of certificates.
 
 Request on stdin, in JSON: `folders` and `certificates`, lists of paths. Missing ones are left out. `jobs` has the
-units that free space.
+units that free space. The optional `links` and `scripts` ask for `targets`, which saves `status` a round trip.
 """
 
 import binascii
@@ -55,6 +55,12 @@ def expiries(paths: list[str]) -> dict[str, int]:
     return found
 
 
+def targets(links: list[str], scripts: list[str]) -> dict[str, str]:
+    """The targets of links, and the interpreters of scripts."""
+    found = {each: os.readlink(each) for each in links if os.path.islink(each)}
+    return found | {each: line[1] for each in scripts if (line := re.match(r"#!(\S+)", read(each)))}
+
+
 def answer(request: dict[str, list[str]]) -> dict[str, object]:
     """The answer to a request."""
     points = space(request["folders"])
@@ -62,6 +68,7 @@ def answer(request: dict[str, list[str]]) -> dict[str, object]:
         "space": points,
         "exhausted": [*filter(is_exhausted, points)],
         "expiries": expiries(request["certificates"]),
+        "targets": targets(request.get("links", []), request.get("scripts", [])),
         "failed": [
             each for each in request["jobs"] if not subprocess.call(["systemctl", "is-failed", "--quiet", each])
         ],

@@ -6,6 +6,8 @@ volume_types      creates and removes volume types in Cinder
 maintenance       moves the servers off a compute node
 start_block       keeps units from starting during an installation
 upgrade           installs package updates
+virtual_environment
+                  installs the Python packages of a release of OpenStack
 network_caches    makes Nova read the addresses of servers from Neutron again
 own_files         removes a site's own files that have left its folder
 keys              writes and removes Keystone's keys

@@ -2,6 +2,9 @@
 
 users        owners of replicated data, with the same numbers on all hosts of a volume
 packages     Debian packages, installed without starting services
+environment  the Python packages of a release that Debian doesn't have
+patch_targets
+             whether packages have what the patches need
 clocks       time synchronisation, and warnings about clocks
 programs     the package with Quorate's own programs
 files        configuration files and secrets
