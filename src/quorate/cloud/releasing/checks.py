@@ -14,7 +14,7 @@ from quorate.cloud import applying, health
 from quorate.cloud.releasing.present import with_releases
 from quorate.cloud.releasing.stages import Route, Stage
 from quorate.cloud.rotating import state
-from quorate.converge import Phase, compute_nodes, plan
+from quorate.converge import Phase
 from quorate.converge.apply import run
 from quorate.design.model import Design
 from quorate.errors import Refused
@@ -29,7 +29,7 @@ from quorate.services.blocks import node_programs
 from quorate.services.parts import Schema
 from quorate.site import Site
 from quorate.steps.data.migrations import Migrate
-from quorate.steps.host import own_settings
+from quorate.steps.host import environment, own_settings
 from quorate.steps.pacemaker.together import RestartTogether
 from quorate.steps.removal import departed, departed_compute_nodes
 
@@ -88,15 +88,13 @@ async def examine(site: Site, route: Route, standing: Standing, shown: Progress,
 
 async def install(site: Site, names: Collection[str], shown: Progress, hosts: Hosts) -> None:
     """Installs the software of the cluster file's release beside the present one."""
-    of_controllers = plan.steps(site.design, site.secret)
 
     async def one(name: str) -> None:
-        hypervisor = site.design.compute_hosts.get(name)
-        for step in (*of_controllers, *(compute_nodes.steps(hypervisor, site.secret) if hypervisor else ())):
-            if step.host == name and step.phase is Phase.PACKAGES:
-                view = {name: await inspect_host(hosts, name, step.requests()[name])}
-                if step.differs(view):
-                    await run(step, hosts, view, say)
+        role = site.design.hosts.get(name) or site.design.compute_hosts[name]
+        for step in environment.steps(site.cluster, site.design, role):
+            view = {name: await inspect_host(hosts, name, step.requests()[name])}
+            if step.differs(view):
+                await run(step, hosts, view, say)
 
     with shown.phase(f"Install OpenStack {site.cluster.openstack} beside the present release") as say:
         await in_turns(hosts, names, one)
