@@ -185,6 +185,7 @@ def test_a_backup_from_before_a_rotation_is_restored_with_the_new_passwords(smal
 def upgraded(small: Site) -> Site:
     name_release(small, NEW)
     assert "`quorate upgrade`" in " ".join(small.quorate("apply", status=1).stderr.split())
+    small.quorate("packages", "download")
     with under_load(small):
         assert not upgrade(small)
     return small
