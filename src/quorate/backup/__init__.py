@@ -29,6 +29,7 @@ records      the files in the state folder for both
 settings     the cluster file and the state folder
 scratch      restores a backup into a temporary MariaDB on a host, and moves data into the running one
 selection    what a restore replaces, and which tables depend on each other
+releases     migrates the data of an earlier release of OpenStack, and refuses that of a later one
 replay       repeats these changes in the temporary MariaDB, until a moment
 failures     runs programs on a host, and turns their failures into messages
 

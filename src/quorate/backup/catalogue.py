@@ -1,11 +1,12 @@
 """The backups of a cluster in a target (`quorate.node.backups.archive`), and which one a command uses."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 
 from quorate.backup.signed import Unusable, archive
 from quorate.backup.targets import Target
+from quorate.cluster.releases import DEFAULT
 from quorate.node.backups.archive import DESCRIPTION, new_name
 from quorate.node.backups.changes import Position
 from quorate.node.backups.signatures import ANOTHER
@@ -42,6 +43,13 @@ class Backup:
     """Its last commit. None if MariaDB wrote no binary logs."""
     installations: tuple[int, ...] = ()
     """Its own, then those that were restored into it (`node/backups/installations.py`). Earlier releases named none."""
+    releases: Mapping[str, str] = field(default_factory=dict)
+    """By database: its release of OpenStack. Empty for 2025.1 (`node/backups/releases.py`)."""
+
+    @property
+    def openstack(self) -> list[str]:
+        """Its releases of OpenStack; two in the middle of an upgrade."""
+        return sorted({*self.releases.values()}) or [DEFAULT.name]
 
     @property
     def path(self) -> str:

@@ -6,9 +6,10 @@ import dataclasses
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Protocol
 
-from quorate.backup import catalogue, cloud, extras, logs, lost, replay, selection
+from quorate.backup import catalogue, cloud, extras, logs, lost, releases, replay, selection
 from quorate.backup.catalogue import Backup, Unusable
 from quorate.backup.cloud import Prospect
 from quorate.backup.failures import OverSsh
@@ -22,7 +23,8 @@ from quorate.hosts import Hosts
 from quorate.live import active_on
 from quorate.node.backups.stored_logs import Running, enrol
 from quorate.progress import Progress
-from quorate.reconcile import credentials, restored_accounts
+from quorate.reconcile import credentials, evacuations, older_release, restored_accounts
+from quorate.reconcile.records import Sql
 from quorate.services.database.mariadb import NAME, SOCKET
 from quorate.site import Site
 from quorate.site.locks import only_one
@@ -114,11 +116,15 @@ class Restoring:
                 selected = selection.of_tables(found, tables, chosen)
             else:
                 selected = selection.of_databases(found, databases, chosen)
+            site, older = releases.as_in_use(self.site, found.now), releases.older(found, selected)
+            migrations = asyncio.run(releases.due(site, found, selected))
+            for line in releases.announcements(older):
+                operator.tell(line)
             operator.confirm(chosen, found, selected, asyncio.run(self._foresee(node, found, selected)))
             asyncio.run(self._copy_changes(operator))
             restored = cloud.restored_tables(found, selected)
             prospect = asyncio.run(self._foresee(node, found, selected))  # again, after the question
-            kept = asyncio.run(self._exchange(node, selected, prospect, credentials.TABLE in restored, operator))
+            kept = asyncio.run(self._exchange(node, found, selected, prospect, migrations, operator))
         finally:
             asyncio.run(self._clear(node))
         operator.tell(f"Restored: {selected}, as of {chosen.moment}.")
@@ -132,7 +138,9 @@ class Restoring:
             operator.tell("Later changes can't be restored until the next backup. Run `quorate backup`.")
         if restored_accounts.TABLE in selected and (before := kept.get(restored_accounts.TABLE[0])):
             asyncio.run(self._restart_services(node, before))
-        failures = asyncio.run(cloud.reconcile(self.site, restored, prospect, self.shown))
+        failures = asyncio.run(cloud.reconcile(site, restored, prospect, self.shown))
+        if older:
+            failures += asyncio.run(releases.complete(site, older, self.shown))
         if extras.IMAGE_TABLE in selected:
             count, missing = asyncio.run(extras.restore_images(self.site, self.target, self.key, self.shown))
             if count:
@@ -170,23 +178,35 @@ class Restoring:
             return await cloud.foresee(self.site, hosts, scratch, found, selected)
 
     async def _exchange(
-        self, node: str, selected: Selection, prospect: Prospect, has_credentials: bool, operator: Operator
+        self,
+        node: str,
+        found: Comparison,
+        selected: Selection,
+        prospect: Prospect,
+        migrations: Sequence[releases.Migration],
+        operator: Operator,
     ) -> dict[str, str]:
         async with self.site.hosts() as hosts:
             if (active := await active_on(hosts, self.site.design, NAME)) != node:
                 raise Refused(f"the database has moved from {node} to {active}", todo="Run the same command again.")
             scratch = Scratch(await hosts.host(node), SOCKET, RESTORING)
+            live, restored = Sql(scratch.host, SOCKET), cloud.restored_tables(found, selected)
             if prospect.corrections or prospect.differences:
                 await cloud.correct(self.site, scratch, prospect)
-            if has_credentials and self.site.design.keys:
+            if found.now.releases and evacuations.SERVICES in restored and "services" in found.live.get("nova", ()):
+                await older_release.keep_versions(live, Sql(scratch.host, scratch.socket))
+            if credentials.TABLE in restored and self.site.design.keys:
                 unread = await cloud.correct_credentials(self.site, scratch, self.target, self.chosen, self.key)
                 for identity in unread:
                     operator.tell(
                         f"No backup has the key of a credential. Delete it: `openstack credential delete {identity}`"
                     )
             stamp = time.strftime("%Y%m%d_%H%M%S", time.gmtime())
-            with self.shown.phase(f"Replace {selected}"):
-                return await scratch.exchange(selected.databases, stamp, selected.tables)
+            with self.shown.phase(f"Replace {selected}") as say:
+                for each in migrations:
+                    await each.wait(hosts)
+                steps = {each.schema.name: partial(each.run, hosts, live, say) for each in migrations}
+                return await scratch.exchange(selected.databases, stamp, selected.tables, steps)
 
     async def _copy_changes(self, operator: Operator) -> bool:
         """Copies the changes after the latest backup, because a large restore makes MariaDB delete its older logs.

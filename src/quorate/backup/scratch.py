@@ -4,7 +4,7 @@
 """
 
 import contextlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -30,6 +30,14 @@ class Keys:
 
 
 @dataclass(frozen=True)
+class Versions:
+    """By database: its recorded release of OpenStack, and its revisions."""
+
+    releases: Mapping[str, str] = field(default_factory=dict)
+    revisions: Mapping[str, Sequence[str]] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
 class Comparison:
     """The data of a backup, and that in use."""
 
@@ -40,6 +48,8 @@ class Comparison:
     triggers: frozenset[Table] = frozenset()
     """The tables that have triggers."""
     keys: Keys = field(default_factory=Keys)
+    then: Versions = field(default_factory=Versions)
+    now: Versions = field(default_factory=Versions)
 
 
 @dataclass(frozen=True)
@@ -87,17 +97,25 @@ class Scratch:
         found = await self._exchange("compare")
         keys = {side: frozenset(((a, b), (c, d)) for a, b, c, d in rows) for side, rows in found.pop("keys").items()}
         triggers = frozenset((database, table) for database, table in found.pop("triggers"))
+        found |= {side: Versions(**found[side]) for side in ("then", "now")}
         return Comparison(**found, triggers=triggers, keys=Keys(**keys))
 
     async def exchange(
-        self, databases: Sequence[str], stamp: str, tables: Mapping[str, Sequence[str]] | None = None
+        self,
+        databases: Sequence[str],
+        stamp: str,
+        tables: Mapping[str, Sequence[str]] | None = None,
+        migrations: Mapping[str, Callable[[], Awaitable[None]]] | None = None,
     ) -> dict[str, str]:
         """Replaces databases in use by those of the backup. Returns the names under which the old ones are kept.
 
-        `tables` has the only tables to replace, by database. Of other databases all are replaced.
+        `tables` has the only tables to replace, by database. Of other databases all are replaced. `migrations` change
+        the loaded copies of databases first.
         """
-        chosen = {"databases": databases, "tables": tables or {}}
+        chosen = {"databases": databases, "tables": tables or {}, "migrated": [*(migrations or ())]}
         await self._exchange("load", **chosen)
+        for migrate in (migrations or {}).values():
+            await migrate()
         kept: dict[str, str] = (await self._exchange("swap", **chosen, stamp=stamp))["kept"]
         return kept
 

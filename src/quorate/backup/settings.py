@@ -52,8 +52,9 @@ async def save(
 
 
 def fingerprint(file: Path, folder: Path, own: Mapping[str, bytes]) -> str:
-    """Changes with the cluster file, its own files, the secrets and the certificates."""
-    kept = (path for name in ("secrets", "tls", "tls-internal") for path in (folder / name).rglob("*"))
+    """Changes with the cluster file, its own files, the secrets, the certificates and the locks of packages."""
+    kept = [path for name in ("secrets", "tls", "tls-internal") for path in (folder / name).rglob("*")]
+    kept += folder.glob("openstack-*.lock")
     contents = {str(path.relative_to(folder)): path.read_bytes() for path in kept if path.is_file()}
     return hashlib.sha256(repr((file.read_bytes(), sorted(contents.items()), sorted(own.items()))).encode()).hexdigest()
 

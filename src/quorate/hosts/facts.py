@@ -204,6 +204,8 @@ class SqlState:
     """Cinder's hosts for further pools that have no volumes."""
     unfilled: frozenset[str] = frozenset()
     """The databases with tables, but without their standard content."""
+    releases: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    """By database: its recorded release of OpenStack."""
 
 
 @dataclass(frozen=True)

@@ -191,6 +191,7 @@ def _sql(found: Mapping[str, Any]) -> SqlState:
         declared_types=frozenset(name for (name,) in rows.get("declared type", ())),
         used_types=frozenset(name for (name,) in rows.get("used type", ())),
         idle_backends=frozenset(host for (host,) in rows.get("idle backend", ())),
+        releases={row[0]: row[1] for row in rows.get("release", ())},
         unfilled=frozenset(name for (name,) in rows.get("unfilled", ())),
         zones=dict(rows.get("zone", ())),
         mapped=frozenset(host for (host,) in rows.get("mapped", ())),

@@ -1,6 +1,7 @@
 """Runs the tasks that services declare (`quorate.services.declaration`)."""
 
 import asyncio
+from dataclasses import replace
 
 from quorate.design.model import Design
 from quorate.hosts import CommandFailed, Host, Hosts
@@ -13,14 +14,16 @@ TIMEOUT = 3600.0
 
 
 async def run(task: Task, hosts: Hosts, design: Design, service: str, say: Say) -> None:
-    """Runs a task of this service. Raises HostError."""
+    """Runs a task of this service, with the programs of its release. Raises HostError."""
+    release = design.releases.get(service)
+    inside = ("env", *release.variables) if release and release.variables else ()
 
     async def on(name: str) -> None:
         host = await hosts.host(name)
         if task.unless and await _output(host, task.unless[0], 60) == task.unless[1]:
             return
         for command in task.commands:
-            await _output(host, command, TIMEOUT)
+            await _output(host, replace(command, under=(*inside, *command.under)), TIMEOUT)
         if task.done:
             say(f"{name} {task.done}")
 

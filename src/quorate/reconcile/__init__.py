@@ -9,6 +9,8 @@ credentials  Identity's credentials, encrypted again with the current key
 afterwards   OVN, Placement, service passwords and caches, after the exchange
 restored_accounts
              restarts of API servers whose accounts a restore has replaced
+older_release
+             what the migrated data of an earlier release still lacks
 differences  what only an operator can solve, each with its command
 audit        those and further differences in the running cloud, for `quorate audit`
 pending      the differences of a restore in the state folder, for `quorate status`

@@ -70,7 +70,11 @@ async def look(hosts: Hosts, design: Design) -> Audit:
         return first
     await asyncio.sleep(REPEAT_AFTER)
     second, seen = await once(), {(each.kind, each.id) for each in first.differences}
-    return replace(second, differences=tuple(each for each in second.differences if (each.kind, each.id) in seen))
+    confirmed = [each for each in second.differences if (each.kind, each.id) in seen]
+    if (release := design.releases["compute"]).environment:  # a shell would find Debian's
+        tool = f"{release.bin}/nova-manage"
+        confirmed = [replace(each, text=each.text.replace("nova-manage", tool)) for each in confirmed]
+    return replace(second, differences=tuple(confirmed))
 
 
 def compare(known: Records, real: Reality) -> Audit:

@@ -172,6 +172,8 @@ class Handler(BaseHTTPRequestHandler):
         """Like Django: a form with a token against forged requests, and a page that needs a session cookie."""
         cookies = SimpleCookie(self.headers.get("Cookie", ""))
         if self.path == "/auth/logout/":
+            if self.command != "POST" or self.headers.get("X-CSRFToken") != cookies["csrftoken"].value:
+                return 403, b""
             self.cloud.sessions.pop(cookies["sessionid"].value, None)
             self._headers.append(("Location", "/auth/login/"))
             return 302, b""

@@ -121,6 +121,7 @@ class Balancer:
         certificate: str = "identity",
         hold: int = 0,
         name: str = "identity",
+        assets: str = "",
     ) -> None:
         authority = Authority(folder / "tls", {"front": Names((IPv4Address("127.0.0.1"),))}, datetime.now(UTC))
         authority.settle()
@@ -129,7 +130,7 @@ class Balancer:
         self.port, self._statistics = free_port(), free_port()
         addresses = {f"s{number}": server.address for number, server in enumerate(servers)}
         balanced = Backend(name, self.port, addresses, certificate, "/healthcheck", max_requests=max_requests)
-        text = front.configuration("ctl1", cluster, (dataclasses.replace(balanced, moves=bool(hold)),))
+        text = front.configuration("ctl1", cluster, (dataclasses.replace(balanced, moves=bool(hold), assets=assets),))
         text = with_scripts_of_checkout(text).replace("lua.hold 45 ", f"lua.hold {hold} ")
         text = re.sub(r"(?m)^    (log /dev/log|chroot|user|group) .*\n", "", text)
         self.socket = folder / "socket"

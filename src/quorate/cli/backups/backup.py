@@ -1,6 +1,5 @@
 """`quorate backup`: protect the cloud's data against deletion and destruction."""
 
-import dataclasses
 from collections.abc import Mapping
 from typing import Any
 
@@ -77,10 +76,13 @@ def list_(file: ClusterFile = DEFAULT_FILE, source: From = None, output: Output 
         terminal.out(f"There is no backup of {site.cluster.name} in {folder}. `quorate backup` makes one.")
     else:
         table = Table("Backup", "Data until", "Size", "Restored", "Rows", box=None)
+        if has_openstack := bool(site.cluster.services.identity):
+            table.add_column("OpenStack")
         for name, each in found:
             if isinstance(each, Backup):
                 rows = "-" if each.rows is None else str(rows_in(each.rows))
-                table.add_row(name, each.moment, readable(each.size), readable(each.used), rows)
+                releases = [", ".join(each.openstack)] if has_openstack else []
+                table.add_row(name, each.moment, readable(each.size), readable(each.used), rows, *releases)
         Screen().print(table)
         for name, each in found:
             if isinstance(each, Unusable):
@@ -129,8 +131,8 @@ app.command()(extract)
 def _as_json(name: str, found: Backup | Unusable) -> dict[str, Any]:
     if isinstance(found, Unusable):
         return {"name": name, "usable": False, "problem": found.what}
-    details = dataclasses.asdict(found)
-    return {"name": name, "usable": True, **{key: details[key] for key in ("time", "version", "size", "used", "rows")}}
+    keys = ("time", "version", "size", "used", "rows", "openstack")
+    return {"name": name, "usable": True, **{key: getattr(found, key) for key in keys}}
 
 
 def _is_given(context: typer.Context, name: str) -> bool:

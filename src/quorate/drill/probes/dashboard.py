@@ -7,6 +7,7 @@ Sessions are the only data that Horizon stores. The process saves their cookies 
 import contextlib
 import json
 import os
+import secrets
 import ssl
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -133,7 +134,14 @@ class Dashboard(Probe):
     async def erase(self) -> None:
         """Logs out, which deletes the sessions."""
         with self._as_host_error():
-            await rest.bounded(*(self._get(LOGOUT, cookie) for _, cookie in _read(self._sessions)))
+            await rest.bounded(*(self._log_out(cookie) for _, cookie in _read(self._sessions)))
+
+    async def _log_out(self, cookie: str) -> None:
+        """Django accepts any token against forged requests that is also in a cookie."""
+        token = secrets.token_hex(16)
+        headers = {"Cookie": f"{SESSION}={cookie}; {CSRF}={token}", "X-CSRFToken": token}
+        async with client(self._url, str(self._context.authority), DRILL_TIMEOUT) as browser:
+            await browser.post(LOGOUT, headers={**headers, "Referer": str(browser.base_url)})
 
     async def _get(self, path: str, cookie: str | None = None) -> httpx.Response:
         """Uses a new client, because each answer sets cookies."""

@@ -21,10 +21,12 @@ logs              lists the database's binary logs, and sends parts of them, enc
 binary_log        the format of these logs
 marks             the same place in the logs of all nodes of a Galera cluster
 installations     tells the running database from a lost one
+releases          the table with the release of OpenStack of each database
 images            reads and writes the files of images, encrypted on their way
 scratch           runs a temporary MariaDB with data from a backup
 replay            repeats changes from binary logs in it
 exchange          moves data from there into the running database
+migration         migrates such data of an earlier release
 sql               statements for MariaDB
 final_copy        copies the running database, with all changes until its clients were cut off
 

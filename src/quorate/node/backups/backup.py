@@ -31,6 +31,7 @@ import sys
 import threading
 import time
 
+from quorate.node.backups import releases
 from quorate.node.backups.sql import SYSTEM, quoted
 from quorate.node.shared.errors import Failed
 from quorate.node.shared.mariadb import client, login
@@ -209,6 +210,7 @@ def copy(socket: str, keys: Sequence[str], sender: Sender) -> dict[str, Any]:
             if process.wait():
                 raise Failed(f"{name} ended with status {process.returncode}")
         sender.close()
+        recorded = {row[0]: row[1] for row in counter.ask(releases.SELECT)}
         rows = counter.rows() if watch.is_exact else None
     finally:
         for process in (source, pack, seal):
@@ -216,6 +218,8 @@ def copy(socket: str, keys: Sequence[str], sender: Sender) -> dict[str, Any]:
         counter.close()
     position = (found[1].decode(), int(found[2])) if (found := POSITION.search(watch.text)) else None
     answer = {"time": watch.time, "version": version, "used": used(folder, logs), "rows": rows, "position": position}
+    if recorded:  # versions of Quorate that only know 2025.1 accept no further key
+        answer["releases"] = recorded
     return {**answer, "size": sender.size, "sha256": sender.hash.hexdigest()}
 
 

@@ -22,7 +22,7 @@ import re
 import shutil
 import subprocess
 
-from quorate.node.backups import scratch
+from quorate.node.backups import releases, scratch
 from quorate.node.backups.scratch import Scratch, databases, rows_of, tables_of
 from quorate.node.backups.sql import SYSTEM, ask, quoted, text
 from quorate.node.shared.errors import Failed
@@ -50,7 +50,21 @@ def compare(second: Scratch, request: dict[str, Any]) -> dict[str, Any]:
         "fixed": {name: what for socket in both for name, what in fixed(socket)},
         "triggers": [table for socket in both for table in ask(socket, TRIGGERS)],
         "keys": {"backup": ask(second.socket, KEYS), "live": ask(live, KEYS)},
+        "then": versions(second.socket),
+        "now": versions(live),
     }
+
+
+def versions(socket: str) -> dict[str, Any]:
+    """By database: its recorded release of OpenStack, and its revisions."""
+    tables = [tuple(row) for row in ask(socket, "SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES")]
+    recorded = ask(socket, releases.SELECT) if releases.TABLE in tables else []
+    revisions = {
+        name: [row[0] for row in ask(socket, f"SELECT * FROM {quoted(name)}.alembic_version")]
+        for name in in_use(socket)
+        if (name, "alembic_version") in tables
+    }
+    return {"releases": {row[0]: row[1] for row in recorded}, "revisions": revisions}
 
 
 TRIGGERS = "SELECT DISTINCT EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS"
@@ -111,7 +125,8 @@ def swap(second: Scratch, request: dict[str, Any]) -> dict[str, Any]:
     live, only, moves, kept = request["socket"], request["tables"], [], {}
     for name in request["databases"]:
         old, new = f"{name}_replaced_{request['stamp']}", tables_of(live, name + LOADED)
-        if new != chosen(tables_of(second.socket, name), only.get(name)):
+        is_migrated = new and name in request.get("migrated", ())  # which adds and removes tables
+        if not is_migrated and new != chosen(tables_of(second.socket, name), only.get(name)):
             raise Failed(f"{name} isn't completely loaded")
         create(second, live, name, name)
         if tables := chosen(tables_of(live, name), only.get(name)):

@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import re
 
+from quorate.node.backups import releases
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:  # nodes don't load `typing`
     from collections.abc import Iterable
@@ -68,6 +70,7 @@ def queries(
         f"'grant', User, REPLACE(Db, '\\\\', '')) FROM mysql.db WHERE Host = '%' AND User IN ({names}) AND {granted}",
         "'unfinished', TABLE_SCHEMA) FROM information_schema.TABLES"
         f" WHERE TABLE_NAME = '{UNFINISHED}' AND TABLE_SCHEMA IN ({names})",
+        f"'release', name, openstack) FROM {releases.NAME}",
         "'variable', VARIABLE_NAME, COALESCE(VARIABLE_VALUE, '')) FROM information_schema.GLOBAL_VARIABLES"
         f" WHERE VARIABLE_NAME IN ({settings})",
         *(

@@ -7,7 +7,8 @@ The key that signs sessions is a secret of the cluster. With this key and write 
 any user, and run any code in Horizon, because sessions are serialised with `pickle`. It is also the password of the SQL
 account: only Horizon has it, and the state folders of older clusters have no other secret for Horizon.
 
-needs  what stays in own settings
+needs     what stays in own settings
+releases  what differs between releases
 """
 
 import re
@@ -20,7 +21,7 @@ from quorate.cluster.model import Api, Cluster
 from quorate.services import openstack
 from quorate.services.blocks import accepted_keys, node_programs
 from quorate.services.blocks.own_settings import SECRET, refusal, secret_in_file
-from quorate.services.dashboard import needs
+from quorate.services.dashboard import needs, releases
 from quorate.services.declaration import Declaration
 from quorate.services.front import INTERNAL_CA
 from quorate.services.identity import openid
@@ -31,10 +32,6 @@ NAME = "dashboard"
 PORT = 8080
 FRONT_PORT = 443
 SETTINGS = "/etc/openstack-dashboard/local_settings.py"
-STATIC = "/var/lib/openstack-dashboard/static"
-"""The package's installation creates these files."""
-MANAGE = "/usr/share/openstack-dashboard/manage.py"
-REVISIONS = "/usr/lib/python3/dist-packages/django/contrib/sessions/migrations"
 KEY = "dashboard-key"
 UPLOADS = "quorate_uploads"
 """The module with the code of `quorate.node.patches.dashboard_uploads`."""
@@ -75,11 +72,13 @@ class PythonSecret(Secret):
 
 def blueprint(dashboard: Api, cluster: Cluster) -> Part:
     """Horizon on the nodes of `on`."""
+    release = cluster.release_of(NAME)
+    variant = releases.VARIANTS[release]
     program = Program(
         "api",
         "horizon.service",
         "openstack-dashboard",
-        wsgi="/usr/share/openstack-dashboard/wsgi.py",
+        wsgi=variant.wsgi,
         port=PORT,
         # Redirects to the login page, without a request to another service.
         health="/home/",
@@ -87,10 +86,11 @@ def blueprint(dashboard: Api, cluster: Cluster) -> Part:
         healthy=(200, 302),
         uwsgi=(
             f"pythonpath = {node_programs.FOLDER}",
-            f"static-map = /static={STATIC}",
-            f"static-safe = {STATIC}",
+            *(() if variant.is_packaged else (f"hook-asap = exec:{variant.manage} assets",)),
+            f"static-map = /static={variant.static}",
+            f"static-safe = {variant.static}",
             # Deletes expired sessions, every night.
-            f"cron2 = hour=3,minute=33,unique=1 {MANAGE} clearsessions",
+            f"cron2 = hour=3,minute=33,unique=1 {variant.manage} clearsessions",
         ),
         front_port=FRONT_PORT,
         patience=6 * 3600,  # images are uploaded through it
@@ -100,6 +100,8 @@ def blueprint(dashboard: Api, cluster: Cluster) -> Part:
     file = File(SETTINGS, (*text, *own), 0o640, (program.unit,), group="horizon")
     file = needs.completed(file, dashboard.settings, problems, cluster)
     uploads = node_programs.launcher(f"{node_programs.FOLDER}/{UPLOADS}.py", "patches/dashboard_uploads", file.restarts)
+    entry = node_programs.launcher(releases.ENTRY, "patches/launchers/dashboard", file.restarts, release)
+    revisions = f"{release.library}/django/contrib/sessions/migrations"
     service = Service(
         name=NAME,
         project="horizon",
@@ -109,13 +111,19 @@ def blueprint(dashboard: Api, cluster: Cluster) -> Part:
         files=(
             accepted_keys.file(KEY, "horizon"),
             uploads,
+            *(() if variant.is_packaged else (entry,)),
             replace(file, content=(*file.content, WITH_UPLOADS)),
         ),
         packages=("python3-mysqldb",),
         databases=(),
-        schemas=(Schema("horizon", KEY, dashboard.on, (MANAGE, "migrate", "sessions"), "horizon", (REVISIONS,)),),
+        schemas=(
+            Schema("horizon", KEY, dashboard.on, (variant.manage, "migrate", "sessions"), "horizon", (revisions,)),
+        ),
     )
-    return join([openstack.blueprint(service, dashboard.on, cluster), Part(problems=problems)])
+    part = openstack.blueprint(service, dashboard.on, cluster)
+    if not variant.is_packaged:  # hosts differ in their static files until the last one has restarted
+        part = replace(part, backends=tuple(replace(each, assets="/static/") for each in part.backends))
+    return join([part, Part(problems=problems)])
 
 
 def _own(written: Mapping[str, Any], text: str) -> tuple[Text, tuple[Problem, ...]]:

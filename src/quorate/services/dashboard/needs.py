@@ -23,7 +23,13 @@ def completed(file: File, settings: Mapping[str, Any], problems: Iterable[Proble
     if not own:
         return file
     written = (file.path, (*file.content, *_kept(own, cluster)), file.mode, file.restarts, file.owner, file.group)
-    return WithOwnSettings(*written, tested_by="inspection/horizon_settings", user=file.group, request={"own": own})
+    return WithOwnSettings(
+        *written,
+        tested_by="inspection/horizon_settings",
+        user=file.group,
+        request={"own": own},
+        release=cluster.release_of("dashboard"),
+    )
 
 
 def _kept(own: Mapping[str, Any], cluster: Cluster) -> Iterator[str]:

@@ -30,7 +30,7 @@ the requests of a busy one.
 
 The algorithm is `leastconn`. Requests take from milliseconds (a token) to minutes (an image). A hanging server collects
 connections, so it gets fewer new ones even before its checks fail. There is no stickiness, because every server can
-answer every request.
+answer every request. The exception is `Backend.assets`.
 
 limits         what one client may take
 plain_servers  API servers that HAProxy still reaches without TLS
@@ -359,7 +359,16 @@ def _backend(backend: Backend, backends: tuple[Backend, ...], cluster: Cluster) 
     return f"""
 backend {backend.name}
 {limits.of_backend(backend, frontend, cluster)}\
-{hold}{queue}{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}"""
+{hold}{queue}{CONSOLE_BACKEND if backend.console_of else _check(backend, cluster)}{servers}\
+{_assets(backend) if backend.assets else ""}"""
+
+
+def _assets(backend: Backend) -> str:
+    return f"""\
+    # Static files come from the server that has sent the client's last page. The table is the frontend's.
+    stick store-request src,concat(/page) table {backend.name} if {{ req.hdr(accept) -m str text/html }}
+    stick match src,concat(/page) table {backend.name} if {{ path_beg {backend.assets} }}
+"""
 
 
 def _unless_from_dashboard(backend: Backend, cluster: Cluster) -> str:

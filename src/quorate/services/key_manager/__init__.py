@@ -4,10 +4,13 @@ The API makes new keys itself, so it needs no worker and no broker.
 """
 
 import base64
+from dataclasses import replace
 
 from quorate.cluster.model import Api, Cluster
+from quorate.cluster.releases import EPOXY, GAZPACHO
 from quorate.services import openstack
 from quorate.services.blocks.fingerprints import fingerprint
+from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration
 from quorate.services.openstack import Program, Service, Settings
@@ -16,6 +19,9 @@ from quorate.services.parts import File, Part, Secret
 NAME = "key-manager"
 PORT = 9311
 UNIT = "barbican-api.service"
+ENTRY = "/usr/lib/quorate/key_api.py"
+WSGI = {EPOXY: "/usr/bin/barbican-wsgi-api", GAZPACHO: ENTRY}
+PASTE = "barbican-api-paste.ini"
 KEY = "key-manager-key"
 """The secret that replaces Barbican's default key, which is public."""
 READER = "key-reader"
@@ -36,7 +42,14 @@ class FernetKeys(Secret):
 def blueprint(key_manager: Api, cluster: Cluster) -> Part:
     """Barbican on the nodes of `on`."""
     migrate = ("barbican-manage", "db", "upgrade")
-    revisions = "/usr/lib/python3/dist-packages/barbican/model/migration/alembic_migrations/versions"
+    release = cluster.release_of(NAME)
+    revisions = f"{release.library}/barbican/model/migration/alembic_migrations/versions"
+    api = Program("api", UNIT, "barbican-api", WSGI[release], port=PORT)
+    files = [fingerprint(KEY), File(POLICY, (READS_ALL if shares_keys(cluster) else "{}\n",), restarts=(UNIT,))]
+    if api.wsgi == ENTRY:
+        etc = "/etc" if PASTE in key_manager.contents else release.etc
+        api = replace(api, environment=(f"QUORATE_PASTE={etc}/barbican/{PASTE}",))
+        files.append(launcher(ENTRY, "patches/launchers/key_api", (UNIT,)))
     service = Service(
         name=NAME,
         project="barbican",
@@ -51,8 +64,8 @@ def blueprint(key_manager: Api, cluster: Cluster) -> Part:
             "queue": {"enable": "false"},
             "simple_crypto_plugin": {"kek": (FernetKeys(f"all-{KEY}"),)},
         },
-        programs=(Program("api", UNIT, "barbican-api", "/usr/bin/barbican-wsgi-api", port=PORT),),
-        files=(fingerprint(KEY), File(POLICY, (READS_ALL if shares_keys(cluster) else "{}\n",), restarts=(UNIT,))),
+        programs=(api,),
+        files=tuple(files),
         schemas=(openstack.schema(NAME, "barbican", key_manager.on, migrate, "barbican", revisions),),
         endpoints=(openstack.endpoint(NAME, "barbican", "Key manager", PORT, cluster),),
         accounts=(openstack.account(NAME, "barbican"),),

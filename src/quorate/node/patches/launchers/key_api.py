@@ -1,0 +1,10 @@
+"""Barbican as a WSGI application, with the pipelines of its own release.
+
+Its entry point always reads the file of Debian's package. With that one, the answers of 2026.1 have no request ID.
+"""
+
+import os
+from importlib import import_module
+
+import_module("barbican.api.app")  # reads the configuration, which the filters need
+application = import_module("paste.deploy").loadapp(f"config:{os.environ['QUORATE_PASTE']}")
