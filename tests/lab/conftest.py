@@ -22,6 +22,7 @@ from typing import Any
 import pytest
 
 from quorate.cluster.loading import load
+from quorate.cluster.releases import RELEASES, Release
 from quorate.design import work_out
 from quorate.lab import Lab
 from tests import times
@@ -57,7 +58,8 @@ services:
 ORDER = """
     interrupted_apply lab twin apply links slow_probe two_primaries power_loss must_fail production recover backup
     drills galera move_to_galera total_loss openstack planned_work wires converging volumes kernel_cloud stock_client
-    takeover patches ceph_cloud key_manager token_cache audit_trail checklists openid stores own_settings features
+    takeover release new_release patches ceph_cloud key_manager token_cache audit_trail checklists openid stores
+    own_settings features
     offerings first_tenant certificates accounts guests limits ceph_cloud_faults ceph_cloud_programs ceph_restore
     evacuation audit server_safety interrupted_work changes pinned_servers upgrade paths tutorial rotation
     ceph_to_local_disks day_two containers saved_lab
@@ -186,6 +188,10 @@ class Site:
         return answer if re.fullmatch(r"[-0-9a-f]{36}", answer) else ""
 
     @property
+    def release(self) -> Release:
+        return RELEASES[load(self.file.read_bytes(), "").openstack]
+
+    @property
     def state(self) -> Path:
         """The folder beside the file."""
         return self.file.with_suffix(".quorate")
@@ -246,10 +252,15 @@ def galera(shared: Callable[..., Site]) -> Site:
 
 @pytest.fixture
 def reference(shared: Callable[..., Site]) -> Site:
-    """The cloud after the tutorial's `make cloud`, with its first server and a power cut."""
+    """The cloud after the tutorial's `make cloud`, with its first server and a power cut.
+
+    It has the release $QUORATE_TEST_RELEASE of OpenStack, if that is set.
+    """
+    release = os.environ.get("QUORATE_TEST_RELEASE")
+    text = f"openstack: {release}\n{REFERENCE}" if release else REFERENCE
     if os.environ.get("QUORATE_TEST_SAVED"):
-        return shared("ceph", REFERENCE, _from_saved)
-    return shared("ceph", REFERENCE, _as_a_user, FILE)
+        return shared("ceph", text, _from_saved)
+    return shared("ceph", text, _as_a_user, FILE)
 
 
 def _as_a_user(site: Site) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from quorate.services.openstack.policies import RULES
+from quorate.services.openstack.policies import OF_RELEASE
 
 from .conftest import Site
 from .test_ceph_cloud import first
@@ -19,13 +19,14 @@ assert openstack.connect(auth=login).identity.get("/users").status_code == 403
 """
 
 
-def program(name: str) -> tuple[str, ...]:
-    return "python3", "-Wignore", "-c", Path(__file__).with_name(f"{name}.py").read_text()
+def program(site: Site, name: str) -> tuple[str, ...]:
+    return site.release.python, "-Wignore", "-c", Path(__file__).with_name(f"{name}.py").read_text()
 
 
 def test_the_accounts_of_a_compute_node_do_only_its_work(reference: Site) -> None:
     server = first(reference)
-    answer = reference.on("cmp1", *program("as_hypervisor"), server["id"], server["volumes_attached"][0]["id"])
+    ids = server["id"], server["volumes_attached"][0]["id"]
+    answer = reference.on("cmp1", *program(reference, "as_hypervisor"), *ids)
     permitted = ["bind a port", "read a subnet", "read a volume", "list images"]
     assert json.loads(answer) == [permitted, [["compute", "nova"]]]
 
@@ -35,9 +36,15 @@ def test_the_token_of_an_evacuation_does_not_administer_identity(reference: Site
 
 
 @pytest.mark.long
+def test_an_application_credential_reaches_no_other_credential(reference: Site) -> None:
+    assert reference.run("delegation").split() == ["200", "403", "403", "200", "400"]
+
+
+@pytest.mark.long
 def test_the_repeated_policy_rules_are_the_installed_defaults(reference: Site) -> None:
-    rules = {project: {name: (it.default, it.legacy) for name, it in own.items()} for project, own in RULES.items()}
-    assert "DIFFERENT" not in reference.on("ctl1", *program("policy_defaults"), json.dumps(rules))
+    ours = OF_RELEASE[reference.release]
+    rules = {project: {name: (it.default, it.legacy) for name, it in own.items()} for project, own in ours.items()}
+    assert "DIFFERENT" not in reference.on("ctl1", *program(reference, "policy_defaults"), json.dumps(rules))
 
 
 @pytest.mark.long

@@ -6,7 +6,13 @@ time, and refuse their requests with the status 403. That is likely after a rest
 
 from importlib import import_module
 
-from quorate.node.patches.corrections import cached_tokens, identity_audit, request_state, second_passwords
+from quorate.node.patches.corrections import (
+    cached_tokens,
+    delegated_tokens,
+    identity_audit,
+    request_state,
+    second_passwords,
+)
 from quorate.node.patches.savings import known_passwords, token_checks
 from quorate.node.patches.targets import install
 
@@ -16,5 +22,5 @@ policy = import_module("keystone.common.rbac_enforcer").RBACEnforcer()  # all in
 policy.suppress_deprecation_warnings = True  # as within a request
 policy._enforcer.load_rules()
 
-install(second_passwords, request_state, identity_audit)
+install(second_passwords, request_state, identity_audit, delegated_tokens)
 install(cached_tokens, known_passwords, token_checks)
