@@ -1,4 +1,4 @@
-.PHONY: cloud demo test test-lab heavy-labs light-labs test-long check images manual nova pure impure unit setup down
+.PHONY: cloud demo test test-lab heavy-labs light-labs test-long check images manual nova nova-2025.1 nova-2026.1 pure impure unit setup down
 
 # examples/lab.yaml is a whole OpenStack core: make demo FILE=examples/lab.yaml
 FILE = examples/database.yaml
@@ -33,14 +33,19 @@ pure: setup
 impure: setup
 	.venv/bin/pytest -n 4 tests/unit $(PURE:%=--ignore=%)
 
-# Quorate's patches with the real Nova, which needs its own virtual environment.
-# For all faults and more seeds: make nova EVERY=1 SEEDS=200
-nova: setup build/nova/installed
-	PYTHONPATH=src build/nova/bin/python -W ignore -m unittest discover -s tests/nova -t .
+# Quorate's patches with the real Nova. Each release needs its own virtual environment. 2026.1 gets only the main tests
+# of the safety rules, unless ALL is set. For all faults and more seeds: make nova ALL=1 EVERY=1 SEEDS=200
+WHOLE = discover -s tests/nova -t .
+SAFETY = $(addprefix tests.nova.test_,evacuations failed_queries snapshots)
+nova: nova-2025.1 nova-2026.1
+nova-2025.1: NOVA_TESTS = $(WHOLE)
+nova-2026.1: NOVA_TESTS = $(if $(ALL),$(WHOLE),$(SAFETY))
+nova-2025.1 nova-2026.1: nova-%: setup build/nova-%/installed
+	PYTHONPATH=src build/$@/bin/python -W ignore -m unittest $(NOVA_TESTS)
 
-build/nova/installed: tests/nova/requirements.txt
-	python3 -m venv --clear build/nova
-	build/nova/bin/pip install --quiet --disable-pip-version-check --no-compile --no-deps --use-pep517 --require-hashes -r $<
+build/nova-%/installed: tests/nova/requirements-%.txt
+	python3 -m venv --clear $(@D)
+	$(@D)/bin/pip install --quiet --disable-pip-version-check --no-compile --no-deps --use-pep517 --require-hashes -r $<
 	touch $@
 
 images: setup

@@ -1,8 +1,8 @@
 """Quorate's patches and programs with the real Nova, in the harness of Nova's functional tests: `make nova`.
 
 The API, the conductor, the scheduler, Placement and the compute managers run in this process, on SQLite. Neutron
-and Glance are Nova's own fakes. Nova needs its own versions of many libraries, so these tests have their own virtual
-environment.
+and Glance are Nova's own fakes. Nova needs its own versions of many libraries, so these tests have a virtual
+environment for each release.
 
 cloud       the base of all tests: nodes, their power, and the passing of time
 machines    messages and steps, in an order that a seed decides

@@ -13,6 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 import fixtures
+import futurist
 from nova.api import auth
 from nova.compute.power_state import RUNNING
 from nova.scheduler.client import report
@@ -22,6 +23,7 @@ from nova.tests.functional.api.client import OpenStackApiException, TestOpenStac
 from oslo_utils import timeutils
 
 from nova import conf, context, objects, service, test
+from quorate.cluster.releases import RELEASES
 from quorate.node.evacuation import nova as client
 from quorate.node.evacuation import recovery, stages
 from quorate.node.interrupted import in_nova, rounds
@@ -36,10 +38,11 @@ from quorate.node.patches.safety import (
     stale_calls,
 )
 from quorate.node.patches.savings import server_lists, unused_allocations
-from quorate.node.patches.targets import install
+from quorate.node.patches.targets import install, release
 from quorate.node.shared.cloud import VERSIONS, Rejected
 from quorate.node.shared.errors import Failed
 from quorate.node.shared.pings import Pings
+from quorate.services.compute.releases import VARIANTS
 
 from .cinder import Cinder
 from .hypervisor import Hypervisor
@@ -238,12 +241,18 @@ class Cloud(test.TestCase):
         ):
             manager = self._start("compute", name).manager
             manager._live_migration_executor = self.machines
+            manager._long_task_executor = futurist.SynchronousExecutor()
             self.managers[name] = manager
 
     def _start(self, kind, host):
         started = service.Service.create(host=host, binary=f"nova-{kind}")
         started.start()
         return started
+
+    def _spawn_on(self, executor, *arguments, **options):
+        """Only live migrations and long tasks use their executors."""
+        own = (self.machines, *(each._long_task_executor for each in self.managers.values()))
+        return (executor if executor in own else futurist.SynchronousExecutor()).submit(*arguments, **options)
 
     def _give_up(self, _seconds):
         """A program can't wait here, so it ends, and starts again in the next tick."""
@@ -259,6 +268,9 @@ class Cloud(test.TestCase):
         self.flags(driver=["noop"], group="oslo_messaging_notifications")
         self.flags(resume_guests_state_on_host_boot=True, report_interval=0, service_down_time=60)
         self.flags(track_instance_changes=False, group="filter_scheduler")
+        # The nodes here read only the queue of 2025.1, so moves fail without the pinned version.
+        for section, options in VARIANTS[RELEASES[release()]].sections.items():
+            self.flags(**options, group=section)
         self.useFixture(test.TimeOverride(datetime(2030, 1, 1)))
         self.neutron, self.glance = (
             self.useFixture(fakes.NeutronFixture(self)),
@@ -267,6 +279,7 @@ class Cloud(test.TestCase):
         self.cinder, self.placement = Cinder(self.machines), self.useFixture(placement.PlacementFixture()).api
         for each in (fakes.RealPolicyFixture(), fakes.AllServicesCurrent(), fakes.SpawnIsSynchronousFixture()):
             self.useFixture(each)
+        self.useFixture(fixtures.MonkeyPatch("nova.utils.spawn_on", self._spawn_on))
         self.apis = self.useFixture(fakes.OSAPIFixture(api_version="v2.1"))
         clock = types.SimpleNamespace(time=_now, monotonic=_now, sleep=self._give_up)
         create_context, create_image = auth.NovaKeystoneContext._create_context, self.glance.create

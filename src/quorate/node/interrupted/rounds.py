@@ -64,6 +64,13 @@ def _do_live_migration(migrate: Any, self: Any, context: Any, target: str, serve
         migrate(self, context, target, server, *arguments)
 
 
+@wraps("nova.compute.manager", "ComputeManager.snapshot_instance(self, context, image_id, instance)", only="2026.1")
+def _snapshot_instance(begin: Any, *arguments: Any, **options: Any) -> None:
+    """Nova continues in the background. Only during its call does a snapshot count as work, and delay a stop."""
+    if work := begin(*arguments, **options):
+        work.result()
+
+
 @wraps("nova.compute.manager", "ComputeManager._post_live_migration_update_host(self, ctxt, instance, ...)")
 def _end_live_migration(_original: Any, self: Any, context: Any, server: Any, *arguments: Any, **options: Any) -> None:
     """After the handover, Nova would answer any error with the state ERROR, and leave the rest undone."""
