@@ -15,7 +15,6 @@ after_restore  makes Placement agree with Nova
 from dataclasses import replace
 
 from quorate.cluster.model import Cluster, Compute
-from quorate.cluster.releases import Release
 from quorate.services import key_manager, openstack
 from quorate.services.blocks import accepted_keys, sizes
 from quorate.services.blocks.node_programs import launcher
@@ -26,7 +25,7 @@ from quorate.services.compute.releases import VARIANTS
 from quorate.services.declaration import Declaration, manage
 from quorate.services.messaging import rabbitmq
 from quorate.services.messaging.accounts import HYPERVISOR
-from quorate.services.openstack import Program, Service, Settings, policies
+from quorate.services.openstack import Program, Service, Settings, pipelines, policies
 from quorate.services.parts import Account, Cell, Part, Secret, join
 
 NAME = "compute"
@@ -34,7 +33,6 @@ PORT, METADATA_PORT = 8774, 8775
 CONFIG = "/etc/nova/nova.conf"
 ENTRY = "/usr/lib/quorate/compute_api.py"
 WORKERS = "/usr/lib/quorate/compute_workers.py"
-PASTE = "api-paste.ini"
 
 OF_HYPERVISORS = Account(policies.USER, openstack.account_secret(HYPERVISOR), ("service", policies.ROLE))
 """The account of nova-compute."""
@@ -55,7 +53,8 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
     main, of_api = (f"{release.library}/nova/db/{each}/migrations/versions" for each in ("main", "api"))
     cell0 = openstack.schema(NAME, "nova_cell0", compute.on, sync, "nova", main)
     cell1 = openstack.schema(NAME, "nova", compute.on, (*sync, "--local_cell"), "nova", main)
-    paste = _paste(compute, release)
+    # Nova's option for this file has no effect in uWSGI.
+    paste = tuple(f"OS_NOVA_CONFIG_FILES={each};{CONFIG}" for each in pipelines.option(NAME, "nova", cluster).values())
     # Both list their versions at `/` without a login.
     apis = (
         replace(
@@ -108,12 +107,6 @@ def _api(name: str, unit: str, module: str, port: int, paste: tuple[str, ...]) -
     """One of Nova's APIs, from its WSGI module."""
     environment = (f"QUORATE_NOVA_API=nova.wsgi.{module}", *paste)
     return Program(name, unit, "nova-api", ENTRY, port=port, health="/", threads=1, environment=environment)
-
-
-def _paste(compute: Compute, release: Release) -> tuple[str, ...]:
-    """The variable for the release's pipelines, unless the site has its own. Nova's option has no effect in uWSGI."""
-    is_usual = not release.environment or PASTE in compute.contents
-    return () if is_usual else (f"OS_NOVA_CONFIG_FILES={release.etc}/nova/{PASTE};{CONFIG}",)
 
 
 def cells(cluster: Cluster) -> tuple[Cell, Cell]:

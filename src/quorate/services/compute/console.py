@@ -56,10 +56,11 @@ def proxies(nova: Service, on: tuple[str, ...], cluster: Cluster) -> Part:
     path, restarts = f"/etc/systemd/system/{PROXY.unit}.d/quorate.conf", (PROXY.unit, nova.programs[0].unit)
     servers = {host: f"{address}:{PORT}" for host, address in addresses.items()}
     trusted = File(PROXY_CA, TRUSTED if cluster.compute_nodes else TRUSTED[:1])
+    process = "python3" if cluster.release_of(nova.name).environment else "hang_timer.py"
     return Part(
         files={host: (trusted, File(path, (_drop_in(nova, addresses[host]),), restarts=restarts)) for host in on},
         listeners={
-            host: (Listener(PORT, address, "hang_timer.py", Reach.CLUSTER, user=nova.project, is_trusted=True),)
+            host: (Listener(PORT, address, process, Reach.CLUSTER, user=nova.project, is_trusted=True),)
             for host, address in addresses.items()
         },
         backends=(Backend(f"{nova.name}-{PROXY.name}", PORT, servers, nova.name, check="", console_of=nova.name),),
