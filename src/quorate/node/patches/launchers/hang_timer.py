@@ -84,5 +84,7 @@ def start() -> None:
 if __name__ == "__main__":
     _, module, *sys.argv = sys.argv
     program = import_module(module)
-    install(sys.modules[__name__])
+    run_with_timer.install()
+    if in_worker.module in sys.modules:  # a project with eventlet may lack the libraries for threads
+        install(in_worker, in_main_process, always_fork)
     sys.exit(program.main())
