@@ -11,6 +11,7 @@ import pytest
 from quorate.lab import Lab
 
 from .conftest import Site, await_that, make_ready
+from .older_backup import restore_into_newer_cloud
 from .releasing import NEW, OLD, name_release, running, upgrade
 from .silence import answering, pinged
 from .test_changes import announced, under_load
@@ -98,3 +99,8 @@ def test_afterwards_all_hosts_run_the_new_release(cloud: Site) -> None:
     assert releases(cloud, ("nova-compute", "neutron-ovn-metadata-agent"), ("cmp1", "cmp2")) == {NEW}
     assert not cloud.json("plan")
     migrate(cloud)
+
+
+def test_a_backup_of_the_old_release_is_restored(cloud: Site) -> None:
+    with undisturbed_server(cloud):
+        restore_into_newer_cloud(cloud)

@@ -19,6 +19,7 @@ protection   servers that survive their compute node
 double_servers
              servers that run on two compute nodes
 releases     the release of OpenStack on each controller, and an unfinished upgrade
+environments the release and the Python packages of each host
 reserves     file systems that fill up, and certificates that expire
 scheduler    the reaction to a failure or a change, predicted by the cluster's own scheduler
 survey       the configuration of any running cluster, for `quorate check --live`

@@ -97,7 +97,6 @@ ROUTES = {
         expanded=("keystone", "neutron"),
         remarks={
             "compute": "for some seconds, requests that include a new server can fail",
-            "dashboard": "a page can lack its styles or scripts until it is loaded again",
         },
     )
 }
