@@ -74,6 +74,9 @@ def of_dashboard():
     path = Path("/etc/openstack-dashboard/local_settings.py")
     os.setgid(path.stat().st_gid)
     os.setuid(import_module("pwd").getpwnam("horizon").pw_uid)
+    if sys.prefix != sys.base_prefix:  # Horizon's wheel doesn't read that file by itself
+        sys.path.append("/usr/lib/quorate/python")
+        import_module("quorate.node.patches.launchers.dashboard")
     settings = import_module("openstack_dashboard.settings")
     own = settings.HORIZON_CONFIG
     return [

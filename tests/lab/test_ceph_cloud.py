@@ -111,7 +111,7 @@ def test_the_disk_of_a_server_is_a_clone_of_its_image(reference: Site) -> None:
 
 def test_a_broken_tls_connection_leaves_the_others_alone(reference: Site) -> None:
     program = Path(__file__).with_name("broken_tls.py").read_text()
-    python = (*node_programs.as_user("root"), "python3", "-W", "ignore", "-c", program)
+    python = (*node_programs.as_user("root", reference.release), "python3", "-W", "ignore", "-c", program)
     assert reference.on("ctl1", *python, "/etc/quorate/tls/dashboard.pem").strip() == "TimeoutError"
 
 

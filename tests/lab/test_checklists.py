@@ -22,8 +22,8 @@ for each in ports.split():
 
 def test_each_deviation_has_its_reason(reference):
     program = Path(__file__).with_name("checklists.py").read_text()
-    hosts = {"ctl1": "controller", "cmp1": "compute"}
-    failed = " ".join(reference.on(host, "python3", "-PBc", program, kind) for host, kind in hosts.items())
+    hosts, python = {"ctl1": "controller", "cmp1": "compute"}, reference.release.python
+    failed = " ".join(reference.on(host, python, "-PBc", program, kind) for host, kind in hosts.items())
     assert {*CHECK.findall(failed)} == {*CHECK.findall((EXAMPLES.parent / "docs/checklists.md").read_text())}
 
 

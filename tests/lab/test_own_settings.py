@@ -58,7 +58,8 @@ def test_keystone_neither_locks_them_nor_lets_them_expire(reference):
     failures = f"SELECT SUM(failed_auth_count) FROM {ACCOUNTS}"
     reference.sql("ctl1", expiry.format(1_000_000))
     try:
-        assert reference.on("ctl1", *as_user("keystone"), "python3", "-Pc", WRONG_LOGINS, *ids).count("not locked") == 9
+        python = (*as_user("keystone", reference.release), "python3")
+        assert reference.on("ctl1", *python, "-Pc", WRONG_LOGINS, *ids).count("not locked") == 9
         assert reference.sql("ctl1", failures) != "0"
         assert "different password" not in reference.quorate("plan").stdout
         assert reference.sql("ctl1", failures) == "0"  # `plan` has logged in with each
