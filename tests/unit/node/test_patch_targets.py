@@ -9,7 +9,7 @@ from tests.node_package import write_modules
 
 from quorate.node import shipping
 from quorate.node.patches import checking
-from quorate.operations import updates
+from quorate.steps.host.patch_targets import patch_targets
 
 UPSTREAM = {
     "__init__": "",
@@ -129,8 +129,8 @@ def test_a_library_without_the_module_of_its_patch_cannot_be_imported(tmp_path):
     assert "needs up.deleted.function, but that doesn't exist" in done.stderr
 
 
-NOT_UPSTREAM = {"uwsgi.post_fork_hook", "instance.save"}
-"""uWSGI's interface for applications, and a method of one record."""
+NOT_UPSTREAM = ("uwsgi.post_fork_hook", "instance.save", "os.environ[", "sys.modules[LOCAL")
+"""uWSGI's interface for applications, a method of one record, variables, and Horizon's module for settings."""
 
 
 def assignments(text):
@@ -181,5 +181,5 @@ def test_an_assignment_to_upstream_code_is_found(text):
 def test_no_patch_changes_upstream_code_without_the_helper():
     patches = {each for each in shipping.modules() if each.startswith(("patches/", "interrupted/"))}
     found = {(name, each) for name in patches - {"patches/targets"} for each in assignments(shipping.source(name))}
-    assert not {each for each in found if each[1] not in NOT_UPSTREAM}, "use quorate.node.patches.targets"
-    assert len(updates.patch_targets()) > 50
+    assert not {each for each in found if not each[1].startswith(NOT_UPSTREAM)}, "use quorate.node.patches.targets"
+    assert len(patch_targets()) > 50

@@ -14,6 +14,8 @@ ovn_sync         makes OVN's database equal to Neutron's after a restore
 volume_backups   cinder-backup, which keeps trying to set up its store
 stack_api        Heat's API
 stack_engine     Heat's engine
+key_api          Barbican in a virtual environment
+dashboard        Horizon in a virtual environment
 balancer_api     Octavia's API, with one driver per process
 balancer_agent   Octavia's driver agent, which ends with any of its processes
 balancer_sync    makes OVN's load balancers equal to Octavia's

@@ -9,5 +9,6 @@ policy_checks       lets oslo.policy inspect each kind of check once
 server_lists        saves queries in Nova's list of servers
 unused_allocations  saves nova-compute a request to Placement for each server
 forked_helpers      lets the helpers of Neutron's metadata agent share its memory
+style_imports       lets Horizon list its static files once
 idle_threads        lets idle threads of Neutron's API wake less often
 """
