@@ -44,7 +44,7 @@ from nova.db import migration
 def parse_args(argv, parse=config.parse_args):
     parse(argv), migration.db_sync(database="api"), migration.db_sync(database="main")
 config.parse_args = parse_args
-launcher = mock.Mock(launch_service=lambda server, workers: print(server.binary))
+launcher = mock.Mock(launch_service=lambda server, workers: (server.stop(), print(server.binary)))  # as the parent
 with mock.patch("oslo_service.service.ProcessLauncher", return_value=launcher):
     runpy.run_module("quorate.node.patches.launchers.compute_workers")
 """
@@ -91,7 +91,7 @@ class EntryPoints(unittest.TestCase):
         self.assertTrue(done.stdout.endswith("has Placement\n"))
         self.assertIn("ServiceUnavailable", done.stderr.splitlines()[-1])
 
-    def test_the_conductor_and_the_scheduler_start_without_identity(self):
+    def test_the_conductor_and_the_scheduler_start_without_identity_and_stop(self):
         done = run("conductor", WORKERS, [503])
         started = [each for each in done.stdout.splitlines() if each.startswith("nova-")]
         self.assertEqual(["nova-conductor", "nova-scheduler"], started, done.stderr)

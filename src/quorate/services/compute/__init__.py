@@ -53,18 +53,16 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
     main, of_api = (f"{release.library}/nova/db/{each}/migrations/versions" for each in ("main", "api"))
     cell0 = openstack.schema(NAME, "nova_cell0", compute.on, sync, "nova", main)
     cell1 = openstack.schema(NAME, "nova", compute.on, (*sync, "--local_cell"), "nova", main)
-    # Nova's option for this file has no effect in uWSGI.
-    paste = tuple(f"OS_NOVA_CONFIG_FILES={each};{CONFIG}" for each in pipelines.option(NAME, "nova", cluster).values())
     # Both list their versions at `/` without a login.
     apis = (
         replace(
-            api := _api("api", "nova-api.service", "osapi_compute", PORT, paste),
+            api := _api("api", "nova-api.service", "osapi_compute", PORT, cluster),
             processes=compute.processes_at(cluster.size),
             # Nova must give up before uWSGI kills it. Only then does it undo what it has begun, such as an attachment.
             patience=LONG_CALL + request_limit(cluster),
             environment=(*api.environment, f"OS_DEFAULT__LONG_RPC_TIMEOUT={LONG_CALL}"),
         ),
-        replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT, paste), is_public=False),
+        replace(_api("metadata", "nova-api-metadata.service", "metadata", METADATA_PORT, cluster), is_public=False),
     )
     workers = Program(
         "conductor",
@@ -103,10 +101,13 @@ def blueprint(compute: Compute, cluster: Cluster) -> Part:
     return join([openstack.blueprint(service, compute.on, cluster), console.proxies(service, compute.on, cluster)])
 
 
-def _api(name: str, unit: str, module: str, port: int, paste: tuple[str, ...]) -> Program:
+def _api(name: str, unit: str, module: str, port: int, cluster: Cluster) -> Program:
     """One of Nova's APIs, from its WSGI module."""
+    # Nova's option for this file has no effect in uWSGI.
+    paste = (f"OS_NOVA_CONFIG_FILES={each};{CONFIG}" for each in pipelines.option(NAME, "nova", cluster).values())
     environment = (f"QUORATE_NOVA_API=nova.wsgi.{module}", *paste)
-    return Program(name, unit, "nova-api", ENTRY, port=port, health="/", threads=1, environment=environment)
+    more = VARIANTS[cluster.release_of(NAME)].uwsgi
+    return Program(name, unit, "nova-api", ENTRY, port=port, health="/", threads=1, uwsgi=more, environment=environment)
 
 
 def cells(cluster: Cluster) -> tuple[Cell, Cell]:

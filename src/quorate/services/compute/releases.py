@@ -10,11 +10,12 @@ from quorate.services.openstack import Settings
 
 @dataclass(frozen=True)
 class Variant:
-    """Additions to nova.conf."""
+    """Additions to its configuration."""
 
     default: Mapping[str, str] = field(default_factory=dict)
     """Options of `[DEFAULT]`."""
     sections: Settings = field(default_factory=dict)
+    uwsgi: tuple[str, ...] = ()
 
 
 VARIANTS = {
@@ -29,5 +30,7 @@ VARIANTS = {
             # It would compare each answer with a schema, only for a warning in the log.
             "api": {"response_validation": Default("ignore")},
         },
+        # Otherwise the processes crash at each stop, while Python frees its objects.
+        uwsgi=("skip-atexit-teardown = true",),
     ),
 }

@@ -43,7 +43,14 @@ def placement(log_in: Any) -> Any:
         raise login.ConnectFailure(str(error)) from error
 
 
-placement.install()
+@wraps("nova.service", "Service.stop(self)", only="2026.1")
+def stop_if_started(stop: Any, self: Any) -> None:
+    """The parent process also stops its own copy. It would fail there, and its children would lose their work."""
+    if self.rpcserver:
+        stop(self)
+
+
+install(placement, stop_if_started)
 config.parse_args(sys.argv)
 log.setup(conf, "nova")
 objects.register_all()
