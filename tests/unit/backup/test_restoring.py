@@ -1,6 +1,7 @@
 """Backups of a running MariaDB, and their restoration."""
 
 import asyncio
+import contextlib
 import dataclasses
 import threading
 
@@ -17,6 +18,8 @@ from quorate.backup.targets import Target
 from quorate.credentials import age
 from quorate.errors import HostError
 from quorate.node.backups.archive import DATA, DESCRIPTION
+from quorate.node.backups.backup import Counter
+from quorate.node.backups.exchange import rename
 
 
 async def backed_up(sshd: Sshd, server: Server, target: Target, key: bytes) -> Backup:
@@ -172,3 +175,13 @@ def test_without_the_database_no_backup_remains(sshd: Sshd, server: Server, targ
     with pytest.raises(HostError, match="Can't connect to local server"):
         asyncio.run(make())
     assert asyncio.run(target.names("lab")) == []
+
+
+def test_a_forgotten_transaction_does_not_block_the_swap(server: Server) -> None:
+    keystone, other = Counter(str(server.socket)), Counter(str(server.socket))
+    with contextlib.closing(keystone), contextlib.closing(other):
+        keystone.ask("USE keystone; BEGIN; SELECT id FROM user")
+        other.ask("USE glance; BEGIN; SELECT id FROM images")
+        rename(str(server.socket), ["keystone.user TO keystone.renamed"], ["keystone"])
+        assert other.ask("SELECT @@in_transaction") == [["1"]]
+    assert "renamed" in server.ask("SHOW TABLES FROM keystone")

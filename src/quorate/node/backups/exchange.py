@@ -17,10 +17,12 @@ refer to each other at once. A key of a single restored table refers to the tabl
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import re
 import shutil
 import subprocess
+from concurrent import futures
 
 from quorate.node.backups import releases, scratch
 from quorate.node.backups.scratch import Scratch, databases, rows_of, tables_of
@@ -139,13 +141,33 @@ def swap(second: Scratch, request: dict[str, Any]) -> dict[str, Any]:
         for name, tables in only.items():
             attach(second, live, name, tables)
         if moves:
-            ask(live, f"SET foreign_key_checks = 0, lock_wait_timeout = 30; RENAME TABLE {', '.join(moves)}")
+            rename(live, moves, request["databases"])
     except Failed:
         drop(live, [name for name in kept.values() if not tables_of(live, name)] + loaded)
         raise
     drop(live, loaded)
     detach(live)
     return {"kept": kept}
+
+
+IDLE_READERS = """
+SELECT ID FROM information_schema.PROCESSLIST JOIN information_schema.INNODB_TRX ON trx_mysql_thread_id = ID
+WHERE COMMAND = 'Sleep' AND TIME >= 2 AND trx_rows_modified = 0 AND trx_rows_locked = 0 AND DB IN"""
+
+
+def rename(live: str, moves: list[str], names: list[str]) -> None:
+    """While the statement waits, it ends the idle sessions of these databases whose transaction has only read.
+
+    Keystone leaves some open until its next garbage collection, which an idle process never has.
+    """
+    statement = f"SET foreign_key_checks = 0, lock_wait_timeout = 30; RENAME TABLE {', '.join(moves)}"
+    with futures.ThreadPoolExecutor() as pool:
+        renamed = pool.submit(ask, live, statement)
+        while futures.wait([renamed], 1).not_done:
+            with contextlib.suppress(Failed):  # a session has ended by itself
+                for (number,) in ask(live, f"{IDLE_READERS} ({', '.join(map(text, names))})"):
+                    ask(live, f"KILL {number}")
+        renamed.result()
 
 
 def chosen(tables: list[str], only: list[str] | None) -> list[str]:
