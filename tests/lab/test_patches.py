@@ -28,6 +28,8 @@ def test_each_target_is_as_declared(reference: Site) -> None:
 
 @pytest.mark.long
 def test_an_update_without_the_target_of_a_patch_is_refused_before_the_drain(reference: Site) -> None:
+    if reference.release.environment:
+        pytest.skip("its services don't use Debian's packages")
     make_ready(reference)
     host, file = first(reference)[HOST], "/usr/lib/python3/dist-packages/nova/image/glance.py"
     reference.on(host, "sed", "--in-place=.saved", "s/def _add_location/def _renamed/", file)

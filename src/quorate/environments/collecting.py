@@ -49,7 +49,7 @@ def collect(lock: Lock, packages: Sequence[Package], say: Say) -> list[Path]:
 
 
 def _download(lock: Lock, archives: dict[Package, Path], work: Path) -> None:
-    (wanted := work / "wanted").write_text("\n".join(each.requirement for each in archives))
+    (wanted := work / "wanted").write_text("\n".join(each.requirement.replace("==", "===") for each in archives))
     (tools := work / "tools").write_text("\n".join(each.requirement for each in lock.needed([BUILD])))
     options = ("--no-deps", "--require-hashes", "--no-compile", f"--build-constraints={tools.as_uri()}")
     uv.pip(work, "install", *options, f"--prefix={work}/all", "-r", wanted, what="the packages can't be downloaded")

@@ -15,7 +15,7 @@ REQUIREMENTS = {
         "placement": ("openstack-placement~=15.0", *DRIVERS),
         "nova": ("nova~=33.0", *DRIVERS),
         "neutron": ("neutron~=28.0", *DRIVERS),
-        "cinder": ("cinder~=28.0", *DRIVERS),
+        "cinder": ("cinder~=28.0", "six", *DRIVERS),
         "heat": ("openstack-heat~=26.0", *DRIVERS),
         "barbican": ("barbican~=22.0", *DRIVERS),
         "octavia": ("octavia~=18.0", "ovn-octavia-provider~=10.0", *DRIVERS),
@@ -29,14 +29,19 @@ BY_DATE = ("certifi", "pytz", "tzdata")
 
 _COMPILED = ("libvirtmod", "libvirtmod_qemu", "rados", "rbd", "_ldap", "ovs/_json")
 FROM_DEBIAN = (
-    *("libvirt.py", "libvirt_qemu.py", "MySQLdb", "ldap", "ldappool", "ldapurl.py", "ldif.py"),
+    *("libvirt.py", "libvirt_qemu.py", "MySQLdb", "ldap", "ldappool", "ldapurl.py", "ldif.py", "rtslib_fb"),
     *(f"{each}.cpython-{PYTHON.replace('.', '')}-{MACHINE}-linux-gnu.so" for each in _COMPILED),
 )
-"""Bindings of the host's own libraries. An environment links to them."""
-LEFT_OUT = r"(?!.*/static/)(?!.*/octavia/tests/common/).*/tests/|.*/discovery_cache/documents/(?!storage\.)|.*\.po$"
-"""The paths that no host gets: tests, 90 MB that describe Google's APIs, and the sources of translations."""
+"""Bindings of the host's own libraries. An environment links to them. Only Debian's rtslib saves the
+iSCSI targets where a failover finds them.
+"""
+LEFT_OUT = (
+    r"(?!.*/static/)(?!.*/octavia/tests/common/).*/tests/|.*/discovery_cache/documents/(?!storage\.)|.*\.po$"
+    r"|.*/site-packages/rtslib(_fb)?(/|\.py$)"
+)
+"""The paths that no host gets: tests, 90 MB that describe Google's APIs, sources of translations, and rtslib."""
 NOT_COMPILED = (
-    r"/cinder/volume/drivers/\w+/|/pygments/lexers/(?!_(_init__|mapping))|/openstackclient/|/setuptools/"
+    r"/cinder/volume/drivers/\w+/|/openstackclient/|/setuptools/"
     r"|/os_ken/services/|/openstack_dashboard/(test/|.*/tests\.py)|/(sqlalchemy|alembic|numpy)/(testing|f2py)/"
 )
 """Large parts that no service loads with Quorate's settings. They also work without saved byte code."""

@@ -50,13 +50,13 @@ def pin(old: Lock, wanted: Sequence[str]) -> Lock:
 
 
 def unpin(old: Lock, written: Sequence[str]) -> Lock:
-    """These packages get the versions of Quorate's own lock, if the others permit that."""
-    pins, preferred = _pins(old), dict(old.packages)
+    """These packages get the versions of Quorate's own lock."""
+    pins, usual = _pins(old), {}
     for name in dict.fromkeys(map(canonicalize_name, written)):
         if not pins.pop(name, None):
             raise InputError(f"{name!r} isn't pinned", todo="`quorate packages list` shows the pins.")
-        preferred[name] = shipped(old.release).packages.get(name, preferred[name])
-    return _resolve(old, pins, (), preferred.values())
+        usual[name] = shipped(old.release).packages.get(name, old.packages[name]).version
+    return _resolve(old, pins, _exactly(usual), old.packages.values())
 
 
 def _pins(lock: Lock) -> dict[str, str]:
@@ -102,7 +102,8 @@ def _compile(folder: Path, output: str, wanted: Iterable[str], limits: Iterable[
 
 
 def _exactly(versions: Mapping[str, str]) -> list[str]:
-    return [f"{name}=={version}" for name, version in versions.items()]
+    """`==1.0` would also accept a site's own build, `1.0+fix`."""
+    return [f"{name}==={version}" for name, version in versions.items()]
 
 
 def _versions(requirements: str) -> dict[str, str]:

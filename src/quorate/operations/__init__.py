@@ -11,6 +11,7 @@ updates          the package updates that a host can get
 environment_updates
                  those of OpenStack's virtual environment
 upgrading        the upgrade of one host
+data_migrations  the online data migrations of OpenStack, after an upgrade
 standby          the standby of a node
 switching        the switch-over of a service
 rotation         the rotation of Identity's keys

@@ -123,7 +123,7 @@ def _releases(found: health.Health) -> Table:
         alike.setdefault((" and ".join(each.releases) or "unknown", packages), []).append(name)
     table = Table("OpenStack", "Packages", "Hosts", box=None)
     for row, names in alike.items():
-        table.add_row(*row, listed(names))
+        table.add_row(*row, listed(names, 30))
     return table
 
 

@@ -125,7 +125,7 @@ def main(request: dict[str, Any]) -> dict[str, Any]:
     if request["action"] == "look":
         return look(link)
     os.umask(0o022)
-    os.nice(19)
+    os.nice(5)
     os.makedirs(link + STORE, exist_ok=True)
     os.chdir(os.path.dirname(link))
     fcntl.flock(os.open(".lock", os.O_CREAT | os.O_WRONLY, 0o600), fcntl.LOCK_EX)
