@@ -128,7 +128,7 @@ async def due(site: Site, found: Comparison, selected: Selection) -> list[Migrat
             host = (await first_reachable(hosts, schema.hosts)).name
             view = {host: await inspect_host(hosts, host, Request(revisions=frozenset(schema.revisions)))}
         known, heads = migrations.release(schema, host, view)
-        if unknown := ", ".join(sorted(has - known)):
+        if known and (unknown := ", ".join(sorted(has - known))):
             raise _newer(f"the backup of {name} has revision {unknown}, unknown to {schema.release.name} on {host}")
         if heads <= has:
             continue

@@ -18,6 +18,7 @@ from unittest import mock
 import asyncssh
 from tests import mariadb
 
+from quorate.cluster.releases import DEFAULT
 from quorate.hosts import Endpoint, Hosts
 from quorate.reconcile import audit, records
 
@@ -64,7 +65,7 @@ async def cloud(sql, folder, nodes, servers):
         tables = dict.fromkeys(records.AUDITED, sql)
         async with Hosts(endpoints, folder / "config") as hosts:
             with mock.patch.object(records, "in_use", lambda *_: records.read(tables, with_history=False)):
-                return await audit.look(hosts, SimpleNamespace(compute_hosts=domains))
+                return await audit.look(hosts, SimpleNamespace(releases={"compute": DEFAULT}, compute_hosts=domains))
 
     key = asyncssh.generate_private_key("ssh-ed25519")
     (folder / "known").write_bytes(b"* " + key.export_public_key())
