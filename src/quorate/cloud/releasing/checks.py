@@ -44,6 +44,8 @@ CONFIGURATIONS = {
 } | {"glance": "/etc/glance/glance-api.conf"}
 """By project with a command `NAME-status`. Its database has the same name."""
 ROW = re.compile(r"Check: (.*?) Result: (\w+) Details: (.*?) \+--")
+IRRELEVANT = ("Worker counts configured", "OVN support for BM provisioning over IPv6 check")
+"""Checks of Neutron that warn in every cloud. uWSGI has its own number of processes, and there is no Ironic."""
 TIMEOUT = 900.0
 MIGRATION = 20.0
 """Expected seconds for the migration of small tables."""
@@ -142,6 +144,7 @@ def judge(project: str, done: Result, found: Findings) -> str:
         last = (done.stdout.strip() or done.stderr.strip()).rpartition("\n")[2]
         found.blockers.append(f"`{project}-status upgrade check` has failed with status {done.status}: {last}")
         return "no result"
+    rows = [row for row in rows if row[0] not in IRRELEVANT]
     problems = [row for row in rows if row[1] != "Success"]
     for check, result, details in problems:
         (found.warnings if result == "Warning" else found.blockers).append(f"{project}: {check}: {details}")

@@ -104,7 +104,7 @@ class Upgrade:
 
     def take_back(self) -> None:
         """Returns all services to the old release. The new environment stays on the hosts."""
-        services = (name for each in self.route.of(self.site.design) if each.is_reversible for name in each.services)
+        services = self.standing.services(self.route.new.name)
 
         async def work(hosts: Hosts) -> None:
             await self._converge(self.site, hosts, Stage(tuple(services), is_reversible=True))
