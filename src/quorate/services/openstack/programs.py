@@ -183,6 +183,8 @@ thunder-lock = true
 harakiri = {program.patience or request_limit(cluster)}
 # For how long an upload or a download may stand still; the front's patience. uWSGI's own is 4 s.
 socket-timeout = 60
+# A connection with an unread body ends with a reset, which would discard a delayed answer.
+tcp-nodelay = true
 # Before a planned stop, HAProxy's checks get the status 404, and it sends no more requests. Only they lack this header.
 route-if-not = empty:${{HTTP_X_FORWARDED_FOR}} last:
 route-if = isfile:{leaving(f"{service.name}-{service.leader(program).name}")} break:404 Not Found
