@@ -18,9 +18,9 @@ def own_user(site: Site) -> tuple[str, str]:
     return "load", "under-load"
 
 
-def rotate_with_a_kill(site: Site, at: str) -> None:
+def rotate_with_a_kill(site: Site, at: str, *options: str) -> None:
     """`at` is a pattern for the output up to the kill."""
-    argv, shown = [QUORATE, "rotate", "--all", "--yes", "--file", site.file], ""
+    argv, shown = [QUORATE, "rotate", "--all", "--yes", *options, "--file", site.file], ""
     with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as first:
         for line in first.stderr:
             print(line, end="")

@@ -1,15 +1,17 @@
 """`quorate rotate` in the reference cloud. The second test removes a compute node for good."""
 
 import subprocess
+from pathlib import Path
 
 import pytest
 
 from quorate.drill.server.first import HOST
-from quorate.lab import Lab
+from quorate.lab import Lab, ceph
+from quorate.lab.process import Process
 from quorate.services.compute import migration
 from quorate.services.network import ovn, relay
 
-from .conftest import Site, make_ready
+from .conftest import Site, await_that, make_ready
 from .rotating import own_user, rotate_with_a_kill
 from .silence import answering, pinged
 from .test_accounts import program
@@ -17,6 +19,7 @@ from .test_ceph_cloud import first
 from .test_certificates import LIBVIRT, listener, opened
 from .test_changes import under_load
 from .test_evacuation import Guest
+from .test_stores import as_member
 from .test_takeover import key_manager
 from .test_total_loss import openstack
 from .test_upgrade import assert_no_write_is_lost
@@ -53,15 +56,38 @@ def migrate(cloud: Site) -> None:
     assert first(cloud)[HOST] != before
 
 
-def test_everything_is_rotated_without_a_failed_request_despite_a_kill(reference: Site) -> None:
+def configure_gateways(site: Site) -> None:
+    """The site's task between the stages, as in docs/object-store.md."""
+    parent = Process(site.state / "lab" / ceph.FOLDER / "process").pid()
+    (init,) = Path(f"/proc/{parent}/task/{parent}/children").read_text().split()
+
+    def run(*command: str, text: str = "") -> str:
+        return subprocess.check_output(["nsenter", "-a", "-t", init, *command], input=text, text=True, timeout=200)
+
+    run("tee", "/etc/ssl/certs/ca-certificates.crt", text=(site.state / "tls/ca.pem").read_text())
+    run("ceph", "config", "rm", "client.rgw", "rgw_keystone_admin_password")
+    run("ceph", "config", "assimilate-conf", "-i", "-", text=(site.state / "object-store.conf").read_text())
+    for unit in ("gateway0", "gateway1"):
+        run("systemctl", "restart", unit)
+        await_that(lambda: run("ss", "-Hltn").count(":7443 ") == 2, f"{unit} listens")
+
+
+@pytest.mark.needs("chromium")
+def test_everything_is_rotated_without_a_failed_request_despite_a_kill(reference: Site, tmp_path: Path) -> None:
     cloud, guest = reference, Guest(reference)
     secret = key_manager(cloud, "create_secret(payload='kept', payload_content_type='text/plain').secret_id")
     copy_secrets(cloud)
     assert opened_by_copies(cloud) == ALL
     with pinged(cloud, guest.address, 5), answering(cloud, guest.address, 10), under_load(cloud, *own_user(cloud)):
-        rotate_with_a_kill(cloud, r"Stage 2 .*ctl2: compute-api-clone restarted")
+        cloud.quorate("rotate", "--all", "--yes", "--one-stage")
+        configure_gateways(cloud)
+        rotate_with_a_kill(cloud, r"Stage 2 .*ctl2: compute-api-clone restarted", "--one-stage")
+        configure_gateways(cloud)
+        assert "The rotation is complete" in cloud.quorate("rotate", "--yes").stdout
     assert not opened_by_copies(cloud)
     assert key_manager(cloud, f"get_secret({secret!r}).payload") == "kept"
+    assert as_member(cloud, "objects")
+    cloud.run("sso", str(cloud.file), str(tmp_path), "dashboard", "tokens")
     migrate(cloud)
     assert_no_write_is_lost(guest)
 
