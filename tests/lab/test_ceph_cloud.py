@@ -19,7 +19,7 @@ from quorate.services.blocks import ceph, node_programs
 from quorate.verify.configuration import PREFIX
 
 from .conftest import Site, await_that
-from .test_kernel_cloud import _get, _written
+from .test_kernel_cloud import _get, _last_block, _written
 from .test_total_loss import openstack
 
 
@@ -46,7 +46,7 @@ def test_no_migration_has_interrupted_a_state_transfer(reference: Site) -> None:
 def test_a_server_loses_no_write_in_a_live_migration(reference: Site) -> None:
     server = first(reference)
     address = server["addresses"]["first"][-1]
-    before = _written(reference, address)
+    before = _last_block(reference, address)
     openstack(reference, "server", "migrate", "--live-migration", "--wait", "first")
     assert first(reference)[HOST] != server[HOST]
     await_that(lambda: _written(reference, address) > before, "the server writes again")

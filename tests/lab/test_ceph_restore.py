@@ -12,7 +12,7 @@ from quorate.lab import Lab
 from . import test_key_manager
 from .conftest import Site, await_that
 from .test_ceph_cloud import first
-from .test_kernel_cloud import _written
+from .test_kernel_cloud import _last_block, _written
 from .test_total_loss import openstack
 
 ID = ("-f", "value", "-c", "id")
@@ -23,7 +23,7 @@ def restore(site: Site, folder: Path, *options: str) -> str:
 
 
 def assert_writes(site: Site, address: str) -> None:
-    before = _written(site, address)
+    before = _last_block(site, address)
     await_that(lambda: _written(site, address) > before, "the server answers and writes")
 
 

@@ -20,7 +20,7 @@ from quorate.services.blocks import ceph
 
 from .conftest import Site, await_that
 from .test_ceph_cloud import changed, first
-from .test_kernel_cloud import _get, _written
+from .test_kernel_cloud import _get, _last_block, _written
 from .test_total_loss import openstack
 from .tutorial import Tutorial
 
@@ -37,10 +37,9 @@ class Guest:
     def __init__(self, cloud: Site) -> None:
         self.cloud, self.machines, server = cloud, Lab(cloud.state / "lab"), first(cloud)
         self.id, self.host, self.address = server["id"], server[HOST], server["addresses"]["first"][-1]
-        await_that(lambda: _written(cloud, self.address), "the server writes")
         self.other = min(load(cloud.file.read_bytes(), "").compute_nodes.keys() - {self.host})
         self.disk = self._disk()
-        self.written, self.since = _written(cloud, self.address), time.monotonic()
+        self.written, self.since = _last_block(cloud, self.address), time.monotonic()
 
     def _disk(self) -> str:
         rbd = ("rbd", "--conf", ceph.configuration("servers"), "--id", "cinder", "--format", "json")

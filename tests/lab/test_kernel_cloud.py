@@ -100,7 +100,7 @@ def test_the_stock_client_creates_a_server_with_a_volume(cloud: Site) -> None:
 def test_a_server_starts_again_with_its_node(cloud: Site) -> None:
     server = json.loads(openstack(cloud, "server", "show", "-f", "json", "first"))
     address = server["addresses"]["first"][-1]
-    before = _written(cloud, address)
+    before = _last_block(cloud, address)
     assert before
     cloud.quorate("lab", "power", "reset", server[HOST])
     await_that(lambda: _written(cloud, address) > before, "the server writes again", 900)
@@ -124,7 +124,7 @@ def test_a_server_on_volumes_is_evacuated_and_one_with_a_local_disk_waits(cloud:
     address = openstack(cloud, "floating", "ip", "create", f"--port={port}", *value, "floating_ip_address", "internet")
     await_that(lambda: _written(cloud, address) > 3, "the server writes", 1200)
     assert cloud.json("status", status=None)["protection"]["unprotected"] == {local["id"]: "local disk"}
-    last = _written(cloud, address)
+    last = _last_block(cloud, address)
     cloud.quorate("lab", "power", "off", local[HOST])
     await_that(lambda: _written(cloud, address) > last, "the server writes again", 1200)
     blocks = _get(cloud, f"{address}{BLOCKS}").split()
@@ -142,6 +142,13 @@ def test_a_server_on_volumes_is_evacuated_and_one_with_a_local_disk_waits(cloud:
 def _written(cloud: Site, address: str) -> int:
     """The number of a server's last block; 0 without an answer."""
     return int(json.loads(_get(cloud, address) or "{}").get("written", 0))
+
+
+def _last_block(cloud: Site, address: str) -> int:
+    """The same as a baseline, so it waits for an answer."""
+    answers: list[int] = []
+    await_that(lambda: answers.append(_written(cloud, address)) or answers[-1], "the server answers")
+    return answers[-1]
 
 
 def _get(cloud: Site, place: str) -> str:
