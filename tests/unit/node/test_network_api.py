@@ -22,6 +22,8 @@ MODULES = {
     "neutron/server/__init__.py": "def boot_server(load):\n    return load()\n",
     "neutron/api/wsgi.py": "class WorkerService:\n    pass\n",
     "neutron/common/wsgi_utils.py": "FIRST_WORKER_ID = 1\n",
+    "neutron/plugins/ml2/drivers/ovn/mech_driver/mech_driver.py": "class OVNMechanismDriver:\n"
+    "    def _setup_hash_ring(self):\n        pass\n",
     "futurist/__init__.py": "",
     "futurist/_thread.py": "class ThreadWorker:\n    MAX_IDLE_FOR = 1\n",
     "neutron/common/config.py": "import os\n"

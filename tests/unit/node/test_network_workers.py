@@ -13,6 +13,8 @@ SERVER = "class server:\n    boot_server = staticmethod(lambda work: work())\n"
 MODULES = {
     "neutron/cmd/eventlet/server.py": f"print('eventlet')\n{SERVER}",
     "neutron/cmd/server.py": f"print('threads')\n{SERVER}",
+    "neutron/plugins/ml2/drivers/ovn/mech_driver/ovsdb/maintenance.py": "class DBInconsistenciesPeriodics:\n"
+    "    def __init__(self, ovn_client):\n        pass\n",
     "neutron/manager.py": "def init():\n    print('loaded')\n",
     "neutron/api/extensions.py": "class PluginAwareExtensionManager:\n"
     "    get_instance = classmethod(lambda cls: cls())\n"

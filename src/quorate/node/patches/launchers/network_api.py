@@ -10,7 +10,7 @@ from typing import Any
 
 from quorate.node.patches.corrections import guest_resolvers, newer_routers
 from quorate.node.patches.savings import idle_threads, policy_checks, warm_start
-from quorate.node.patches.targets import install, sets
+from quorate.node.patches.targets import install, sets, wraps
 
 callbacks = import_module("neutron_lib.callbacks.registry")
 events = import_module("neutron_lib.callbacks.events")
@@ -21,6 +21,13 @@ worker = import_module("neutron.api.wsgi").WorkerService
 """Tells Neutron's plugins that the process is one of the API."""
 LOADER = sets("neutron.common.wsgi_utils", "FIRST_WORKER_ID", to=0, only="2026.1")
 """The plugin `network_segment_range` creates its default ranges only if this process of uWSGI loads it."""
+
+
+@wraps("neutron.plugins.ml2.drivers.ovn.mech_driver.mech_driver", "OVNMechanismDriver._setup_hash_ring(self)")
+def join_anew(join: Any, self: Any) -> None:
+    """A killed process leaves its entry in the hash ring. Its successor has the same ID, and would never connect."""
+    self._remove_node_from_hash_ring()
+    join(self)
 
 
 def load() -> Any:
@@ -40,6 +47,6 @@ def connect() -> None:
 
 uwsgi: Any = import_module("uwsgi")
 share = uwsgi.post_fork_hook  # `quorate.node.patches.savings.shared_memory`
-install(LOADER, guest_resolvers, newer_routers, idle_threads, policy_checks)
+install(LOADER, join_anew, guest_resolvers, newer_routers, idle_threads, policy_checks)
 application = server.boot_server(load)
 uwsgi.post_fork_hook = connect
