@@ -46,6 +46,14 @@ def test_every_program_is_restarted(reference: Site, fault: str) -> None:
     assert not any(report["lost"] for report in reports)
 
 
+def test_the_successor_of_a_killed_process_of_neutron_connects_to_ovn(reference: Site) -> None:
+    master = reference.on("ctl1", "systemctl", "show", "--value", "--property=MainPID", "neutron-api").strip()
+    log = ("journalctl", "--unit=neutron-api", f"--since=@{int(time.time())}")
+    reference.on("ctl1", "kill", "-KILL", reference.on("ctl1", "pgrep", "--newest", "--parent", master).strip())
+    await_that(lambda: "has finished the post initialization" in reference.on("ctl1", *log), "its connection")
+    assert "DBDuplicateEntry" not in reference.on("ctl1", *log)
+
+
 def test_the_gateway_of_a_server_fails(reference: Site) -> None:
     assert reference.json("drill", "gateway-loss", "--on", "gateway", *OPTIONS, timeout=2400)["lost"] == 0
 
