@@ -51,7 +51,7 @@ def pin(old: Lock, wanted: Sequence[str]) -> Lock:
 
 def unpin(old: Lock, written: Sequence[str]) -> Lock:
     """These packages get the versions of Quorate's own lock."""
-    pins, usual = _pins(old), {}
+    pins, usual = _pins(old), dict[str, str]()
     for name in dict.fromkeys(map(canonicalize_name, written)):
         if not pins.pop(name, None):
             raise InputError(f"{name!r} isn't pinned", todo="`quorate packages list` shows the pins.")
