@@ -41,6 +41,8 @@ nav:
       - checklists.md
   - Maintain:
       - maintenance.md
+      - upgrade.md
+      - packages.md
       - backup.md
       - move-data.md
   - Recover:

@@ -51,8 +51,8 @@ async def set_passwords(hosts: Hosts, design: Design, secret: Callable[[str], by
     requests = defaultdict(
         Request, databases.create(design.schemas, design.services["database"].hosts, secret).requests()
     )
-    for step in steps:
-        requests[host.name] |= step.requests()[host.name]
+    for each in steps:
+        requests[host.name] |= each.requests()[host.name]
     answers = await inspect_hosts(hosts, requests)
     raise_any([answers[host.name]])  # others may be off
     view = states_of(answers)
