@@ -15,4 +15,5 @@ caches      empties memcached
 broker_accounts   the services' users in running brokers
 second_passwords  the change of passwords in Identity, without a rejected login
 compute_nodes  the availability zones of compute nodes
+table_releases  the release of each database, for backups
 """
