@@ -181,6 +181,22 @@ def test_a_backup_from_before_a_rotation_is_restored_with_the_new_passwords(smal
     assert_is_rejected(small, old / "identity-admin")
 
 
+@pytest.mark.long
+def test_an_upgrade_is_taken_back_without_a_failed_request(small: Site) -> None:
+    name_release(small, NEW)
+    assert "keystone: 3 of 3 checks passed" in small.quorate("upgrade", "--dry-run").stderr
+    with under_load(small):
+        assert not upgrade(small, "--reversible")
+        assert {running(small, node, "keystone") for node in NODES} == {NEW}
+        assert "unfinished" in str(small.json("status", status=None)["warnings"])
+        openstack(small, "project", "create", "of-the-new-release")
+        name_release(small, OLD)
+        assert not upgrade(small)
+    assert {running(small, node, "keystone") for node in NODES} == {OLD}
+    assert "of-the-new-release" in openstack(small, "project", "list")
+    assert not small.json("plan")
+
+
 @pytest.fixture(scope="module")
 def upgraded(small: Site) -> Site:
     name_release(small, NEW)
