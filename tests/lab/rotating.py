@@ -29,4 +29,3 @@ def rotate_with_a_kill(site: Site, at: str, *options: str) -> None:
                 break
     assert first.returncode == -9
     assert not subprocess.call([*argv[:2], *argv[3:]], timeout=3000)
-    assert not site.json("plan")

@@ -84,6 +84,7 @@ def test_everything_is_rotated_without_a_failed_request_despite_a_kill(reference
         rotate_with_a_kill(cloud, r"Stage 2 .*ctl2: compute-api-clone restarted", "--one-stage")
         configure_gateways(cloud)
         assert "The rotation is complete" in cloud.quorate("rotate", "--yes").stdout
+    assert not cloud.json("plan")
     assert not opened_by_copies(cloud)
     assert key_manager(cloud, f"get_secret({secret!r}).payload") == "kept"
     assert as_member(cloud, "objects")

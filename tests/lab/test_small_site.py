@@ -154,6 +154,7 @@ def old(small: Site, tmp_path_factory: pytest.TempPathFactory) -> Path:
     small.on(FIRST, "cp", mariadb.CERTIFICATE, "/root/old.pem")
     with under_load(small, *own_user(small)):
         rotate_with_a_kill(small, r"Stage 2 .*identity-api-clone restarted")
+    assert not small.json("plan")
     return old
 
 
