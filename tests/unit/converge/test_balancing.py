@@ -150,6 +150,8 @@ def test_another_ca_is_accepted_until_all_servers_have_its_certificates() -> Non
     assert REQUIRE.differs(restarted)
     assert step.last(restarted).decode() == new
     assert REQUIRE.differs(with_ca(new)) is None
+    both = tuple(dataclasses.replace(each, content=(new + old).encode()) for each in REQUIRE.files)
+    assert dataclasses.replace(REQUIRE, files=both).differs(restarted) is None, "a rotation wants both"
 
 
 def test_an_operator_is_told_about_a_server_without_tls() -> None:

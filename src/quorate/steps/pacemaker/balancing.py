@@ -83,10 +83,10 @@ class Transition:
         """Whether all servers use the certificates in their files."""
         return all(each.has_read(each.certificate, view) for each in self.servers)
 
-    def is_complete(self, host: str, view: View) -> bool:
-        """Whether HAProxy on this host accepts nothing that no server needs any more."""
+    def is_complete(self, host: str, view: View, wanted: int = 1) -> bool:
+        """Whether HAProxy on this host accepts nothing that no server needs any more. A rotation wants two CAs."""
         authorities = CERTIFICATE.findall(view[host].texts.get(front.INTERNAL_CA, ""))
-        has_earlier_ca = len(authorities) > 1 and self.have_new_certificates(view)
+        has_earlier_ca = len(authorities) > wanted and self.have_new_certificates(view)
         return not has_earlier_ca and _reached(host, view) <= self.plain(view).keys()
 
 
@@ -139,7 +139,8 @@ class RequireTlsOfServers(ClusterStep):
         return f"HAProxy on {', '.join(hosts)} still accepts backends with their earlier settings" if hosts else None
 
     def _due(self, view: View) -> list[str]:
-        return [host for host in self.transition.balancers if not self.transition.is_complete(host, view)]
+        wanted = max(1, *(len(CERTIFICATE.findall(each.content.decode())) for each in self.files))
+        return [host for host in self.transition.balancers if not self.transition.is_complete(host, view, wanted)]
 
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Writes the files and reloads HAProxy, one host after another. Clients keep their connections."""
