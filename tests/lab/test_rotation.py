@@ -40,7 +40,7 @@ def copy_secrets(site: Site, folder: str = "/root/copies") -> None:
 
 
 def opened_by_copies(site: Site, folder: str = "/root/copies") -> set[str]:
-    found = site.on("cmp1", *program("logins"), f"{folder}/nova").split()
+    found = site.on("cmp1", *program(site, "logins"), f"{folder}/nova").split()
     daemons = [("ovn", listener(site, f"ctl{number}", relay.PORT)) for number in (1, 2, 3)]
     for name, place in (*daemons, ("libvirt", listener(site, "cmp1", migration.TLS_PORT))):
         found += opened(site, "cmp1", [f"{folder}/{name}"], {name: place})[0]
