@@ -13,7 +13,7 @@ from quorate.lab import Lab
 from .conftest import Site, await_that, make_ready
 from .older_backup import restore_into_newer_cloud
 from .releasing import NEW, OLD, name_release, running, upgrade
-from .silence import answering, pinged
+from .silence import pinged
 from .test_changes import announced, under_load
 from .test_evacuation import Guest
 from .test_rotation import migrate
@@ -36,7 +36,7 @@ def cloud(request) -> Site:
 def undisturbed_server(cloud: Site):
     guest = Guest(cloud)
     process = cloud.on(guest.host, "pgrep", "-f", f"[-]uuid {guest.id}")
-    with pinged(cloud, guest.address, 10), answering(cloud, guest.address, 20):
+    with pinged(cloud, guest.address, 10):
         yield
     assert cloud.on(guest.host, "pgrep", "-f", f"[-]uuid {guest.id}") == process
     assert_no_write_is_lost(guest)

@@ -220,6 +220,13 @@ def test_a_program_that_fails_stops_it_on_the_first_host(cloud, unit):
     assert ("ctl1", unit) in cloud.running
 
 
+def test_the_last_metadata_api_stays_until_the_others_run(cloud):
+    cloud.broken = "nova-api-metadata.service"
+    with pytest.raises(QuorateError, match=cloud.broken):
+        upgrade()
+    assert cloud.releases(cloud.broken) == {OLD}
+
+
 def test_data_is_not_migrated_while_a_compute_node_is_old(cloud):
     cloud.compute_nodes.apply.return_value = OfComputeNodes(failures={"cmp2": Refused("it is off")})
     with pytest.raises(QuorateError, match="cmp2"):

@@ -26,6 +26,7 @@ from quorate.live.effects import Effect, Kind
 from quorate.live.releases import Standing
 from quorate.progress import Progress
 from quorate.services.blocks import node_programs
+from quorate.services.compute import hypervisor
 from quorate.services.parts import Schema
 from quorate.site import Site
 from quorate.steps.data.migrations import Migrate
@@ -49,6 +50,8 @@ IRRELEVANT = ("Worker counts configured", "OVN support for BM provisioning over 
 TIMEOUT = 900.0
 MIGRATION = 20.0
 """Expected seconds for the migration of small tables."""
+FIRST_START = {hypervisor.COMPUTE: 45.0, hypervisor.METADATA: 45.0}
+"""Expected seconds for the restart of a compute node's programs, which load the new release side by side."""
 
 
 @dataclass
@@ -168,6 +171,6 @@ def _effects(design: Design, route: Route, services: Collection[str], preview: a
             why = "its tables change, which takes longer for large ones"
             yield from (replace(effect, seconds=MIGRATION, why=why) for effect in each.effects)
         else:
-            yield from each.effects
+            yield from (replace(one, seconds=FIRST_START.get(one.service, one.seconds)) for one in each.effects)
     yield from of_restarts(design, services, stopped)
     yield from (Effect(name, Kind.ROLLING_RESTART, why=why) for name, why in route.remarks.items() if name in services)

@@ -91,13 +91,14 @@ class RestartTogether(ClusterStep):
         batches = [[name] for name in names]
         if len(names) > 1 and (early := {*self.workers_first}.intersection(self._workers(due[names[-1]]))):
             await (await hosts.host(names[-1])).run("systemctl", "restart", "--", *early, timeout=RESTART_TIMEOUT)
-            await _await_steady(hosts, names[-1], early)
+            await _await_steady(hosts, names[-1], early, STEADY)
             say(f"{names[-1]}: {', '.join(early)} restarted")
             batches = [names[:-1], names[-1:]]
         for batch in batches:
             await self._restart(hosts, {name: due[name] for name in batch}, say)
-            if batch is batches[0] and not self.workers_first:
-                await _await_steady(hosts, batch[0], self._workers(due[batch[0]]))
+            is_first = batch is batches[0] and not self.workers_first
+            for name in batch:  # a worker may be an API too, and starts after its leader
+                await _await_steady(hosts, name, self._workers(due[name]), STEADY if is_first else 0)
         for each in self.programs:
             if not each.is_cloned and (active := self._due(each, view)):
                 await restart_at_once(await hosts.host(active[0]), each.resource)
@@ -148,14 +149,14 @@ class RestartTogether(ClusterStep):
         return [unit for each in programs for unit in self._parameters(each).get("workers", "").split()]
 
 
-async def _await_steady(hosts: Hosts, name: str, units: Collection[str]) -> None:
+async def _await_steady(hosts: Hosts, name: str, units: Collection[str], seconds: float) -> None:
     since: dict[tuple[str, float], float] = {}
-    async for _ in Patience(6 * STEADY, STEADY / 4):
+    async for _ in Patience(9 * STEADY, STEADY / 10):
         found, now = (await inspect_host(hosts, name, Request(units=frozenset(units)))).units, time.monotonic()
         young = [
             unit
             for unit in units
-            if now - since.setdefault((unit, found[unit].started), now) < STEADY or found[unit].active != "active"
+            if now - since.setdefault((unit, found[unit].started), now) < seconds or found[unit].active != "active"
         ]
         if not young:
             return
