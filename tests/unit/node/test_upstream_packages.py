@@ -62,6 +62,21 @@ def test_each_target_is_in_the_earlier_octavia(tmp_path):
     assert mismatches(declared, packages, tmp_path) == {}
 
 
+NO_CALLS = """\
+import pytest
+from openstack_dashboard.utils import futurist_utils
+from quorate.node.patches.corrections import empty_calls
+pytest.raises(ValueError, futurist_utils.call_functions_parallel)
+empty_calls.permit_none.install()
+print(futurist_utils.call_functions_parallel(), futurist_utils.call_functions_parallel(int))
+"""
+
+
+def test_horizon_runs_an_empty_list_of_calls(tmp_path):
+    unpack([LOCK.packages["horizon"], LOCK.packages["futurist"]], tmp_path, "*futurist*")
+    assert subprocess.check_output([sys.executable, "-c", NO_CALLS], cwd=tmp_path / LIBRARY) == b"() (0,)\n"
+
+
 WITH_THREADS = """\
 import signal, sys, time
 from oslo_config import cfg

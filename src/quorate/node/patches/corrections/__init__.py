@@ -21,6 +21,7 @@ crashed_servers     restarts a server whose QEMU has crashed
 guest_resolvers     keeps Neutron from giving servers a loopback address as their resolver
 newer_routers       lets Neutron accept the routers that its next release has written to OVN
 shell_values        escapes the values in Horizon's openrc files
+empty_calls         lets Horizon run an empty list of parallel calls
 metadata_secrets    lets Nova's metadata API accept two shared secrets
 dead_consoles       refuses consoles and diagnostics of a dead compute node at once
 """

@@ -14,7 +14,7 @@ from types import ModuleType
 from typing import Any
 
 from quorate.node.patches import dashboard_assets
-from quorate.node.patches.corrections import shell_values
+from quorate.node.patches.corrections import empty_calls, shell_values
 from quorate.node.patches.savings import style_imports
 from quorate.node.patches.targets import install, wraps
 
@@ -59,6 +59,7 @@ if __name__ != "__main__":
     install(read_settings)
     application = import_module("openstack_dashboard.wsgi").application
     shell_values.register()
+    install(empty_calls)
 elif sys.argv[1:] != ["assets"]:
     install(read_settings)
     import_module("django.core.management").execute_from_command_line()
