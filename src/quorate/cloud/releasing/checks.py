@@ -27,6 +27,7 @@ from quorate.live.releases import Standing
 from quorate.progress import Progress
 from quorate.services.blocks import node_programs
 from quorate.services.compute import hypervisor
+from quorate.services.network import chassis
 from quorate.services.parts import Schema
 from quorate.site import Site
 from quorate.steps.data.migrations import Migrate
@@ -50,7 +51,7 @@ IRRELEVANT = ("Worker counts configured", "OVN support for BM provisioning over 
 TIMEOUT = 900.0
 MIGRATION = 20.0
 """Expected seconds for the migration of small tables."""
-FIRST_START = {hypervisor.COMPUTE: 45.0, hypervisor.METADATA: 45.0}
+FIRST_START = {hypervisor.COMPUTE: 45.0, chassis.METADATA: 45.0}
 """Expected seconds for the restart of a compute node's programs, which load the new release side by side."""
 
 
