@@ -15,7 +15,7 @@ import asyncssh
 from quorate.hosts.errors import CommandFailed, CommandTimedOut, ConnectionLost
 from quorate.hosts.ssh import PIECE, RUN_PROGRAM, Host, outputs
 
-LONGEST = 24 * 3600
+LONGEST, ENDS_WITHIN = 24 * 3600, 10
 SHOWN = ("python3", "-")
 
 
@@ -91,3 +91,6 @@ async def stream(host: Host, program: str, request: object, patience: float) -> 
         yield opened
     finally:
         process.close()
+        # sshd confirms when the program has ended. Until then, it could recreate what the caller cleans up.
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(process.wait_closed(), min(patience, ENDS_WITHIN))
