@@ -23,8 +23,9 @@ from quorate.live.placement import misplaced
 from quorate.live.scheduler import predict_change
 from quorate.operations import standby, switching
 from quorate.progress import Say, without_repeats
+from quorate.steps.pacemaker.bans import RESTART_TIMEOUT
 from quorate.steps.pacemaker.managed import managed
-from quorate.steps.pacemaker.restarts import RESTART_TIMEOUT, RestartManaged, restart_at_once
+from quorate.steps.pacemaker.restarts import RestartManaged, restart_at_once
 
 Element = etree._Element
 

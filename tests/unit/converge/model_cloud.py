@@ -3,6 +3,7 @@
 import contextlib
 import hashlib
 import itertools
+import re
 from dataclasses import dataclass
 
 from quorate.hosts import Result
@@ -14,6 +15,7 @@ from .settled import MONITOR, secret
 
 UNITS = "/etc/systemd/system/"
 BAN = '<rsc_location id="cli-ban-{1}-on-{0}"><rule><date_expression/></rule></rsc_location>'
+BANNED = re.compile(r"cli-ban-([\w-]+)-on-(\w+)['\"]")
 
 
 class Killed(Exception):
@@ -111,14 +113,22 @@ class Controller:
         for each in files:
             await self.put(each.path, each.content)
 
-    async def run(self, *argv, **_):
+    async def python(self, *_):
+        """HAProxy doesn't answer."""
+
+    async def run(self, *argv, **options):
         cloud = self.cloud
         cloud.ran.append(argv)
         match argv:
-            case ("crm_resource", "--ban", *_, resource, "--node", host):
-                cloud.bans.add((host, resource))
-                for unit in cloud.units(resource):
-                    cloud.running.pop((host, unit), None)
+            case ("cibadmin", "--modify", *_):
+                for resource, host in BANNED.findall(options["input"].decode()):
+                    cloud.bans.add((host, resource))
+                    for unit in cloud.units(resource):
+                        cloud.running.pop((host, unit), None)
+            case ("cibadmin", "--delete-all", _, path):
+                for resource, host in BANNED.findall(path):
+                    cloud.bans.remove((host, resource))
+                    cloud.start(host, *cloud.units(resource))
             case ("crm_resource", "--clear", _, resource, "--node", host):
                 cloud.bans.remove((host, resource))
                 cloud.start(host, *cloud.units(resource))

@@ -44,7 +44,7 @@ def test_a_host_that_has_lost_quorum_restarts_nothing(monkeypatch: pytest.Monkey
     hosts = Recorder()
     with pytest.raises(HostError, match=r"ctl2: .*quorum"):
         asyncio.run(step.do(hosts, with_file("ctl2", KEYSTONE, LATER), lambda _line: None))  # type: ignore[arg-type]
-    assert not [argv for argv, _ in hosts.ran if "--ban" in argv]
+    assert not [argv for argv, _ in hosts.ran if "--modify" in argv]
 
 
 LEFT = (

@@ -26,7 +26,7 @@ def server():
             yield connection
 
 
-def drain(folder, server, attribute, *, quorum="1", limit=60, command=()):
+def drain(folder, server, attribute, *, quorum="1", limit=60, command=(), notice=0):
     """Starts it on ctl1. `attribute` is a node, a name and a value. `command` has options of crm_resource."""
     node, name, value = attribute
     cib = etree.parse(Path(__file__).parent / "cibs/whole.xml").getroot()
@@ -38,7 +38,7 @@ def drain(folder, server, attribute, *, quorum="1", limit=60, command=()):
     if command:
         subprocess.run(["crm_resource", *command], env=variables, check=True, capture_output=True)
     (folder / "before-stop").mkdir()
-    for file in before_stop("volume", "drain.sh", str(server.getsockname()[1]), "0"):
+    for file in before_stop("volume", "drain.sh", str(server.getsockname()[1]), str(notice)):
         text = file.content[0].replace(FOLDER, str(folder)).replace("LIMIT=15", f"LIMIT={limit}")
         script(Path(file.path.replace(FOLDER, str(folder))), text)
     return subprocess.Popen(
@@ -54,6 +54,15 @@ def test_planned_work_waits_for_the_last_client(tmp_path, server, planned):
         with pytest.raises(subprocess.TimeoutExpired):
             draining.wait(1)
         server.close()
+        assert draining.wait(20) == 0
+
+
+def test_the_notice_ends_when_haproxy_was_told(tmp_path, server):
+    with drain(tmp_path, server, STANDBY, limit=0, notice=60) as draining:
+        await_that((tmp_path / "leaving").exists)
+        with pytest.raises(subprocess.TimeoutExpired):
+            draining.wait(1.5)
+        os.truncate(tmp_path / "leaving", 1)
         assert draining.wait(20) == 0
 
 

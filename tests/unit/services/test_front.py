@@ -10,6 +10,7 @@ import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -21,6 +22,7 @@ from quorate.cluster.model import Cluster
 from quorate.credentials.authority import Authority
 from quorate.credentials.certificates import Names
 from quorate.node.agents import drain_address
+from quorate.node.tasks.balancer import in_use
 from quorate.services import front
 from quorate.services.front import plain_servers
 from quorate.services.openstack import memcached
@@ -64,6 +66,17 @@ def test_before_the_address_moves_a_response_ends_its_connection(
                 assert (b"connection: close" in _response(connection)) is leaving
                 assert not leaving or connection.recv(1) == b""
             drain_address.close_after_response(str(balancer.socket), wanted=False)
+
+
+@needs_haproxy
+def test_a_server_leaves_at_once_unless_it_is_the_last(cluster: Cluster, servers: list[Server], tmp_path: Path) -> None:
+    first, second = both = [each.address for each in servers]
+    with contextlib.closing(Balancer(tmp_path, cluster, servers)) as balancer:
+        ask = partial(in_use, str(balancer.socket))
+        assert ask(both) == sorted(both)
+        await_that(lambda: ask([first]) == [second])  # a check may come in between
+        await_that(lambda: ask(()) == sorted(both))
+    assert ask([first]) is None
 
 
 def _response(connection: socket.socket) -> bytes:

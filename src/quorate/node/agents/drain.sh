@@ -4,7 +4,8 @@
 #     drain PORT SECONDS FILE
 #
 # The server answers health checks with the status 404 while FILE exists, and HAProxy then adds no request. SECONDS
-# cover its next check. The caller removes the file after the stop.
+# cover its next check. They end early if a restart has told HAProxy, and has written to the file (`bans.py`). The
+# caller removes the file after the stop.
 
 port=$1 notice=$2 file=$3
 LIMIT=15 # seconds for all of it; a long transfer is cut off
@@ -15,7 +16,11 @@ has_clients() {
 
 : >"$file" || exit 0
 end=$(($(date +%s) + LIMIT))
-sleep "$notice"
+while [ "$notice" -gt 0 ]; do
+    [ -s "$file" ] && notice=0 # a last second for the requests on their way
+    sleep 1
+    notice=$((notice - 1))
+done
 while has_clients && [ "$(date +%s)" -lt "$end" ]; do
     sleep 0.2
 done

@@ -4,6 +4,7 @@ catalogue         registers services, endpoints and accounts in Identity
 compute_services  puts compute nodes into zones, or removes them from Nova and Placement
 volume_types      creates and removes volume types in Cinder
 maintenance       moves the servers off a compute node
+balancer          tells HAProxy of API servers that stop
 start_block       keeps units from starting during an installation
 upgrade           installs package updates
 virtual_environment

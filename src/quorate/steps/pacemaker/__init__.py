@@ -7,6 +7,7 @@ fence_devices  tests new and changed BMCs and outlets
 staging    services that enter the cluster's configuration after their first migration
 managed    units that Pacemaker runs, and whether they have read their files
 restarts   their restarts
+bans       one restart of instances of clones, in step with HAProxy
 together   the restarts of an upgrade to another release
 balancing  HAProxy's connections to API servers that still run without TLS
 """

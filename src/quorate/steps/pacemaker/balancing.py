@@ -21,12 +21,9 @@ from quorate.progress import Say
 from quorate.services import front
 from quorate.services.front import plain_servers
 from quorate.steps.host.files import WriteFile
-from quorate.steps.pacemaker.managed import RELOADED
+from quorate.steps.pacemaker.managed import LISTENS, RELOADED, UWSGI
 from quorate.steps.step import ClusterStep, Phase, Step, View
 
-UWSGI = "/etc/quorate/uwsgi/"
-LISTENS = re.compile(r"^https-socket = ([\d.:]+),(.+),", re.MULTILINE)
-"""Where an API server listens by TLS, and its certificate, in uWSGI's configuration."""
 CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n")
 
 

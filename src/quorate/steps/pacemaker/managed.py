@@ -5,8 +5,9 @@ last reload. This needs no record, and works however the unit was started. After
 may come too early or too late; the hosts of a cluster have synchronised clocks.
 """
 
+import re
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from quorate.credentials import internal
 from quorate.design.model import Design
@@ -19,6 +20,9 @@ from quorate.steps.step import View, is_active
 
 RELOADED = {front.UNIT: front.VALIDATOR}
 """Units of Pacemaker that can reload their files, with the command that validates them."""
+UWSGI = "/etc/quorate/uwsgi/"
+LISTENS = re.compile(r"^https-socket = ([\d.:]+),(.+),", re.MULTILINE)
+"""Where an API server listens by TLS, and its certificate, in uWSGI's configuration."""
 
 
 @dataclass(frozen=True)
@@ -41,6 +45,10 @@ class Managed:
     """The service, if this is its only instance and listens at the service's address."""
     servers: Mapping[str, str] = field(default_factory=dict)
     """`ServiceDesign.servers`, if its instances copy data from each other after a start."""
+    backends: Mapping[str, str] = field(default_factory=dict)
+    """By host: its ADDRESS:PORT, if HAProxy sends requests to all instances."""
+    balancers: tuple[str, ...] = ()
+    """The hosts with HAProxy."""
 
     def requests(self) -> dict[str, Request]:
         """The files and the unit's state, by host."""
@@ -129,6 +137,7 @@ def managed(design: Design) -> Iterator[Managed]:
     }
     files = (file for host in design.hosts.values() for file in host.files)
     secret_files = frozenset(file.path for file in files if any(map(_is_generated, file.content)))
+    balancers = tuple(name for name, host in design.hosts.items() if host.files_of(front.UNIT))
     for resource in design.resources:
         unit = resource.primitive.parameters.get("unit")
         if unit is None:
@@ -139,4 +148,11 @@ def managed(design: Design) -> Iterator[Managed]:
             primitive = resource.primitive.id
             filesystem, service = filesystems.get(unit, ""), design.single_services.get(unit)
             servers = next((each.servers for each in design.services.values() if unit in each.units), {})
-            yield Managed(unit, resource.id, primitive, is_cloned, paths, filesystem, secret_files, service, servers)
+            own = Managed(unit, resource.id, primitive, is_cloned, paths, filesystem, secret_files, service, servers)
+            yield replace(own, backends={} if filesystem else _backends(design, primitive), balancers=balancers)
+
+
+def _backends(design: Design, primitive: str) -> dict[str, str]:
+    path = f"{UWSGI}{primitive}.ini"
+    files = ((name, file) for name, host in design.hosts.items() for file in host.files if file.path == path)
+    return {name: found[1] for name, file in files if (found := LISTENS.search(str(file.content[0])))}

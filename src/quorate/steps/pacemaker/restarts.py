@@ -25,12 +25,10 @@ from quorate.services.database import mariadb
 from quorate.services.parts import ServiceDesign
 from quorate.steps.obstacle import Obstacle
 from quorate.steps.pacemaker import balancing
+from quorate.steps.pacemaker.bans import RESTART_TIMEOUT, Restart
 from quorate.steps.pacemaker.managed import RELOADED, Managed, managed
 from quorate.steps.step import ClusterStep, Phase, View
 
-STOPPED_WITHIN = "PT5M"
-"""The lifetime of a ban, in ISO 8601. A ban that an interrupted `apply` has left behind expires after it."""
-RESTART_TIMEOUT = 300.0
 DATA_TIMEOUT = 3600.0
 """Seconds without progress after which an instance counts as unable to get its data. A copy of all data takes long."""
 WITHOUT_TLS = ". Until then HAProxy connects to it without TLS. Run `quorate apply` again afterwards"
@@ -155,7 +153,6 @@ class RestartManaged(ClusterStep):
         resource = self.managed.resource
         for name in names:
             host = await hosts.host(name)
-            at = ("--resource", resource, "--node", name)
             await wait_until_idle(host, RESTART_TIMEOUT)
             await self._wait_for_data(hosts, say)
             if await self._active_on(hosts, name) == {name}:
@@ -164,16 +161,14 @@ class RestartManaged(ClusterStep):
                     where=name,
                     todo="`quorate status` shows why. Start it on another host, then repeat the command.",
                 )
-            await host.run("crm_resource", "--ban", *at, "--lifetime", STOPPED_WITHIN)
-            await wait_until_idle(host, RESTART_TIMEOUT)
-            await host.run("crm_resource", "--clear", *at)
-            await wait_until_idle(host, RESTART_TIMEOUT)
+            await (restart := Restart(hosts, [(name, self.managed)])).do()
             if name not in await self._active_on(hosts, name):
                 raise Refused(
                     f"{resource} didn't start again on {name}. It wasn't restarted on the remaining hosts",
                     where=name,
                     todo=f"`journalctl -u {self.managed.unit}` on this host shows the reason.",
                 )
+            await restart.await_requests()
             say(f"{name}: {resource} restarted")
 
     async def _wait_for_data(self, hosts: Hosts, say: Say) -> None:

@@ -18,8 +18,9 @@ from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.inspection import inspect_host
 from quorate.hosts.waiting import Patience
 from quorate.progress import Say
+from quorate.steps.pacemaker.bans import RESTART_TIMEOUT, Restart
 from quorate.steps.pacemaker.managed import Managed, managed, unread_files
-from quorate.steps.pacemaker.restarts import RESTART_TIMEOUT, STOPPED_WITHIN, RestartManaged, restart_at_once
+from quorate.steps.pacemaker.restarts import RestartManaged, restart_at_once
 from quorate.steps.step import ClusterStep, Phase, View
 
 STEADY = 20.0
@@ -120,13 +121,11 @@ class RestartTogether(ClusterStep):
             if not status or self.design.hosts.keys() - status.online or status.active_on(each.primitive) <= {*batch}:
                 what = f"{each.primitive} wasn't restarted: a controller is down, or no other one runs it"
                 raise Refused(what, where=name, todo="`quorate status` shows the reason.")
-        for action in (("--ban", "--lifetime", STOPPED_WITHIN), ("--clear",)):
-            for name, each in instances:
-                await host.run("crm_resource", *action, "--resource", each.resource, "--node", name)
-            await wait_until_idle(host, RESTART_TIMEOUT)
+        await (restart := Restart(hosts, instances)).do()
         for name, own in batch.items():
             await self._await_apis(hosts, name, own)
             say(f"{name}: {', '.join(each.primitive for each in own)} restarted")
+        await restart.await_requests()
 
     async def _await_apis(self, hosts: Hosts, name: str, programs: Sequence[Managed]) -> None:
         host = await hosts.host(name)
