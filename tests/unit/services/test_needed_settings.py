@@ -98,6 +98,20 @@ def test_a_harmful_value_has_a_reason(name, value, code, severity):
     assert (problem.code, problem.severity, bool(problem.means)) == (code, severity, True)
 
 
+def test_a_renamed_option_keeps_its_rules():
+    def of(release, name, value):
+        return with_option(name, value).model_copy(update={"openstack": release})
+
+    def errors(*case):
+        return [each.code for each in work_out(of(*case)).problems if each.severity is Severity.ERROR]
+
+    timeout, types_ = "keystone.cache.socket_timeout", "neutron.ml2.project_network_types"
+    assert errors("2026.1", timeout, 30) == errors("2025.1", "keystone.cache.memcache_socket_timeout", 30) != []
+    assert not errors("2025.1", timeout, 30)
+    assert errors("2026.1", types_, ["vxlan"]) == ["missing-setting"]
+    assert "project_network_types = vlan,geneve" in verified(of("2026.1", types_, ["vlan"]))[0].request["text"]
+
+
 def test_an_entry_with_its_dependency_is_accepted():
     own = {"ml2": {"tenant_network_types": "vxlan", "type_drivers": ["vxlan"]}}
     assert not work_out(cloud("network", {"neutron.conf": own})).problems

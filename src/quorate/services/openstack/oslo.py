@@ -141,12 +141,12 @@ class Ini:
 
     def _unmet(self, place: Path, sections: Mapping[str, Mapping[str, Any]]) -> Iterator[Problem]:
         """The problems of a value with the needs of the cloud, and with the other settings."""
-        own = {".".join(_normal(s, o)): v for s, options in sections.items() for o, v in options.items()}
+        own = {".".join(self._normal(s, o)): v for s, options in sections.items() for o, v in options.items()}
 
         def listed(name: str) -> list[str]:
             return [*oslo_needs.entries(_joined(own.get(name, ""))), *self._ours(*name.split("."))]
 
-        name = ".".join(_normal(*map(str, place[-2:])))
+        name = ".".join(self._normal(*map(str, place[-2:])))
         if not isinstance(own[name], dict):
             yield from oslo_needs.problems(f"{self.project}.{name}", place, _joined(own[name]), listed)
 
@@ -156,7 +156,7 @@ class Ini:
 
     def _protected(self, section: str, option: str) -> str:
         """Why an option can't be changed; empty if it can."""
-        section, option = _normal(section, option)
+        section, option = self._normal(section, option)
         name = f"{section}.{option}"
         if because := _first(FIXED | dict(self.own.fixed), name):
             return because
@@ -171,7 +171,7 @@ class Ini:
         """A value as oslo.config reads it. Raises ValueError if its files can't contain it."""
         if isinstance(value, dict):
             return (OsloSecret(SECRET + value["secret"]),)
-        section, option = _normal(section, option)
+        section, option = self._normal(section, option)
         name, own = f"{self.project}.{section}.{option}", oslo_needs.entries(_joined(value))
         whole = oslo_needs.completed(name, own, self._ours(section, option)) if name in oslo_needs.KEPT else own
         if oslo_options.IN_BRACKETS.fullmatch(name):
@@ -193,10 +193,10 @@ class Ini:
             path, content, 0o640, units, group=user, tested_by=program, user=user, request=request, release=self.release
         )
 
-
-def _normal(section: str, option: str) -> tuple[str, str]:
-    """oslo.config ignores the case of sections."""
-    return section if section == "DEFAULT" else section.lower(), option.replace("-", "_")
+    def _normal(self, section: str, option: str) -> tuple[str, str]:
+        """The names in Quorate's rules. oslo.config ignores the case of sections."""
+        section, option = section if section == "DEFAULT" else section.lower(), option.replace("-", "_")
+        return section, oslo_options.RENAMED[self.release].get(f"{section}.{option}", option)
 
 
 def _joined(value: object) -> str:

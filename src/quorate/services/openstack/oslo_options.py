@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator, Mapping
 from functools import cache
 
 from quorate.cluster.findings import Path, Problem, Severity, quoted, suggestion
-from quorate.cluster.releases import DEFAULT, Release
+from quorate.cluster.releases import DEFAULT, EPOXY, GAZPACHO, Release
 
 SIMILAR = 0.75
 """The similarity from which an unknown section counts as a misspelt one, according to `difflib`."""
@@ -20,6 +20,11 @@ IN_BRACKETS = re.compile(
     r"|cinder\..+\.powermax_(port_groups|array_tag_list)"
 )
 """The lists that must have the form `[a,b]`, as `PROJECT.SECTION.OPTION`. The samples don't show this."""
+RENAMED = {
+    EPOXY: {},
+    GAZPACHO: {"cache.socket_timeout": "memcache_socket_timeout", "ml2.project_network_types": "tenant_network_types"},
+}
+"""New names of options that Quorate sets by their old ones."""
 
 
 @cache
