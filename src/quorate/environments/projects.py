@@ -36,8 +36,8 @@ FROM_DEBIAN = (
 iSCSI targets where a failover finds them.
 """
 LEFT_OUT = (
-    r"(?!.*/static/)(?!.*/octavia/tests/common/).*/tests/|.*/discovery_cache/documents/(?!storage\.)|.*\.po$"
-    r"|.*/site-packages/rtslib(_fb)?(/|\.py$)"
+    r"(?!.*/static/)(?!.*/octavia/tests/common/)(?!.*/glance_store/tests/\w+\.py).*/tests/"
+    r"|.*/discovery_cache/documents/(?!storage\.)|.*\.po$|.*/site-packages/rtslib(_fb)?(/|\.py$)"
 )
 """The paths that no host gets: tests, 90 MB that describe Google's APIs, sources of translations, and rtslib."""
 NOT_COMPILED = (
