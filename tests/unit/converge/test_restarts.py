@@ -3,6 +3,7 @@
 import asyncio
 import dataclasses
 from collections.abc import Callable, Mapping
+from pathlib import Path
 
 import pytest
 from lxml import etree
@@ -45,6 +46,13 @@ def test_a_host_that_has_lost_quorum_restarts_nothing(monkeypatch: pytest.Monkey
     with pytest.raises(HostError, match=r"ctl2: .*quorum"):
         asyncio.run(step.do(hosts, with_file("ctl2", KEYSTONE, LATER), lambda _line: None))  # type: ignore[arg-type]
     assert not [argv for argv, _ in hosts.ran if "--modify" in argv]
+
+
+def test_haproxy_learns_of_the_apis_of_workers_too() -> None:
+    design = work_out(load(Path("examples/cloud-ceph.yaml").read_bytes(), ""))
+    backends = {each.primitive: each.backends.get("ctl2", ()) for each in managed.managed(design)}
+    assert [address.partition(":")[0] for address in backends["compute-api"]] == ["10.20.0.12"] * 2
+    assert not backends["block-storage-volume"]
 
 
 LEFT = (

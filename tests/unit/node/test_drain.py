@@ -38,7 +38,7 @@ def drain(folder, server, attribute, *, quorum="1", limit=60, command=(), notice
     if command:
         subprocess.run(["crm_resource", *command], env=variables, check=True, capture_output=True)
     (folder / "before-stop").mkdir()
-    for file in before_stop("volume", "drain.sh", str(server.getsockname()[1]), str(notice)):
+    for file in before_stop("volume", "drain.sh", "{}:{}".format(*server.getsockname()), str(notice)):
         text = file.content[0].replace(FOLDER, str(folder)).replace("LIMIT=15", f"LIMIT={limit}")
         script(Path(file.path.replace(FOLDER, str(folder))), text)
     return subprocess.Popen(
@@ -53,6 +53,17 @@ def test_planned_work_waits_for_the_last_client(tmp_path, server, planned):
         await_that((tmp_path / "leaving").exists)
         with pytest.raises(subprocess.TimeoutExpired):
             draining.wait(1)
+        server.close()
+        assert draining.wait(20) == 0
+
+
+def test_haproxy_s_clients_at_the_same_port_are_not_awaited(tmp_path, server):
+    floating = ("127.0.0.2", server.getsockname()[1])
+    with (
+        socket.create_server(floating),
+        socket.create_connection(floating),
+        drain(tmp_path, server, STANDBY) as draining,
+    ):
         server.close()
         assert draining.wait(20) == 0
 

@@ -108,12 +108,12 @@ def _addresses(cluster: Cluster) -> Iterator[Part]:
     for resource, address in ((ADDRESS, cluster.front), (PUBLIC_ADDRESS, cluster.public_front)):
         if address:
             yield balanced_address(resource, address, cluster, drains=True)
-            yield _drain(resource, address, cluster)
+            yield _drain_address(resource, address, cluster)
     if cluster.public_front:  # less than the stickiness: no address moves only for this
         yield Part(constraints=(Colocation(f"{PUBLIC_ADDRESS}-with-{ADDRESS}", PUBLIC_ADDRESS, ADDRESS, score="100"),))
 
 
-def _drain(resource: str, address: IPv4Interface, cluster: Cluster) -> Part:
+def _drain_address(resource: str, address: IPv4Interface, cluster: Cluster) -> Part:
     """Lets requests end before planned work moves the address."""
     nodes = ",".join(str(link.address.ip) for each in cluster.nodes.values() for link in each.links.values())
     files = before_stop(resource, "drain_address", SOCKET, str(address.ip), nodes)
@@ -336,6 +336,12 @@ CONSOLE_BACKEND = """\
 def check_interval(cluster: Cluster, *, moves: bool = False) -> int:
     """Seconds between two checks of a healthy server. With `moves`, it is active on one node at a time."""
     return stretched(2, cluster, 5) if moves else stretched(4, cluster, 20)
+
+
+def drain(resource: str, host: str, port: int, cluster: Cluster, *, moves: bool) -> tuple[File, ...]:
+    """The files with which a planned stop of a resource waits for the requests to a server."""
+    notice = check_interval(cluster, moves=moves) + 1
+    return before_stop(resource, "drain.sh", f"{cluster.internal_address(host)}:{port}", str(notice))
 
 
 def _tls(backend: Backend) -> str:

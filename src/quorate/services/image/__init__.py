@@ -27,7 +27,6 @@ from quorate.node.health import marks
 from quorate.services import front, key_manager, openstack
 from quorate.services.blocks import ceph, external_stores
 from quorate.services.blocks.backup_schedule import image_schedule
-from quorate.services.blocks.before_stop import before_stop
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.own_settings import Default
@@ -139,8 +138,7 @@ def volume(image: Image, cluster: Cluster) -> Volume:
 
 def _drain(image: Image, cluster: Cluster) -> Part:
     """Lets requests end before planned work moves the volume."""
-    files = before_stop(filesystem_id(NAME), "drain.sh", str(PORT), str(front.check_interval(cluster, moves=True) + 1))
-    return Part(files=dict.fromkeys(image.on, files))
+    return Part(files={host: front.drain(filesystem_id(NAME), host, PORT, cluster, moves=True) for host in image.on})
 
 
 def _shared_filesystem(image: Image, cluster: Cluster) -> Part:

@@ -34,13 +34,12 @@ from quorate.cluster.findings import Problem
 from quorate.cluster.model import Api, Cluster, Database
 from quorate.services import messaging
 from quorate.services.blocks.agents import python_agent
-from quorate.services.blocks.before_stop import before_stop
 from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.only_on import only_on
 from quorate.services.blocks.own_settings import Default
 from quorate.services.blocks.slow_nodes import interval, stretched, timeout
 from quorate.services.database.mariadb import started_first
-from quorate.services.front import INTERNAL_CA, check_interval
+from quorate.services.front import INTERNAL_CA, drain
 from quorate.services.messaging.accounts import HYPERVISOR
 from quorate.services.openstack import database_plugin, memcached, own_files, policies, privileges
 from quorate.services.openstack.oslo import Ini, merged
@@ -167,11 +166,9 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
     # A worker restarts with its leader.
     first = service.leader(program).unit if is_worker else ""
     restarts = (program.unit, first) if first else (program.unit,)
-    notice = str(check_interval(cluster, moves=_moves(service)) + 1)
     files = (
         File(f"/etc/systemd/system/{program.unit}", (unit(service, program, ini, release),), restarts=restarts),
         python_agent("openstack-api"),
-        *(before_stop(resource, "drain.sh", str(program.port), notice) if program.wsgi and not is_worker else ()),
         *database_plugin.FILES,
         *((messaging.FAILOVER,) if service.messaging else ()),
         *((launcher(HANG_TIMER, "patches/launchers/hang_timer"),) if is_worker else ()),
@@ -180,7 +177,11 @@ def _program(service: Service, program: Program, on: tuple[str, ...], cluster: C
     )
     shared = launcher(SHARED_MEMORY, "patches/savings/shared_memory")
     own = {
-        host: (File(ini, (uwsgi(service, program, host, cluster),), restarts=restarts), shared)
+        host: (
+            File(ini, (uwsgi(service, program, host, cluster),), restarts=restarts),
+            shared,
+            *(() if is_worker else drain(resource, host, program.port, cluster, moves=_moves(service))),
+        )
         for host in on
         if program.wsgi
     }

@@ -34,6 +34,10 @@ class Restart:
     instances: Sequence[tuple[str, Managed]]
     """Each with its host."""
 
+    @property
+    def _servers(self) -> set[str]:
+        return {server for name, each in self.instances for server in each.backends.get(name, ())}
+
     async def do(self) -> None:
         """Changes all bans at once. Otherwise Pacemaker would complete the first action before it begins the others."""
         host = await self.hosts.host(self.instances[0][0])
@@ -48,7 +52,7 @@ class Restart:
 
     async def await_requests(self) -> None:
         """Until HAProxy uses them again, so that the next ones may stop. It gives up silently."""
-        if servers := {each.backends[name] for name, each in self.instances if each.backends}:
+        if servers := self._servers:
             async for _ in Patience(CHECKED_WITHIN):
                 if all(found is None or servers <= {*found} for found in await self._in_use()):
                     return
@@ -56,11 +60,10 @@ class Restart:
     async def _announce(self) -> None:
         """Only after the servers have begun to fail their checks. The next check would revert it otherwise."""
         files: dict[str, list[str]] = {}
-        servers = set()
+        servers = self._servers
         for name, each in self.instances:
             if each.backends:
                 files.setdefault(name, []).append(leaving(each.primitive))
-                servers.add(each.backends[name])
         for name, paths in files.items():
             if (await (await self.hosts.host(name)).run(*AWAIT_FILES, *paths, check=False)).status:
                 return

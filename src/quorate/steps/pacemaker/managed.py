@@ -45,8 +45,8 @@ class Managed:
     """The service, if this is its only instance and listens at the service's address."""
     servers: Mapping[str, str] = field(default_factory=dict)
     """`ServiceDesign.servers`, if its instances copy data from each other after a start."""
-    backends: Mapping[str, str] = field(default_factory=dict)
-    """By host: its ADDRESS:PORT, if HAProxy sends requests to all instances."""
+    backends: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """By host: ADDRESS:PORT of its API and those of its workers, if HAProxy sends requests to all instances."""
     balancers: tuple[str, ...] = ()
     """The hosts with HAProxy."""
 
@@ -149,10 +149,13 @@ def managed(design: Design) -> Iterator[Managed]:
             filesystem, service = filesystems.get(unit, ""), design.single_services.get(unit)
             servers = next((each.servers for each in design.services.values() if unit in each.units), {})
             own = Managed(unit, resource.id, primitive, is_cloned, paths, filesystem, secret_files, service, servers)
-            yield replace(own, backends={} if filesystem else _backends(design, primitive), balancers=balancers)
+            yield replace(own, backends={} if filesystem else _backends(design, unit), balancers=balancers)
 
 
-def _backends(design: Design, primitive: str) -> dict[str, str]:
-    path = f"{UWSGI}{primitive}.ini"
-    files = ((name, file) for name, host in design.hosts.items() for file in host.files if file.path == path)
-    return {name: found[1] for name, file in files if (found := LISTENS.search(str(file.content[0])))}
+def _backends(design: Design, unit: str) -> dict[str, tuple[str, ...]]:
+    found = {}
+    for name, host in design.hosts.items():
+        texts = (str(file.content[0]) for file in host.files if unit in file.restarts and file.path.startswith(UWSGI))
+        if addresses := tuple(address for text in texts for address, _ in LISTENS.findall(text)):
+            found[name] = addresses
+    return found
