@@ -70,3 +70,16 @@ def test_a_compute_node_changes_neither_flows_nor_another_chassis(reference: Sit
     for node in ("cmp1", "cmp2"):
         journal = reference.on(node, "journalctl", "-b", "-u", "neutron-ovn-metadata-agent")
         assert "RBAC rules" not in journal + reference.on(node, "cat", "/var/log/ovn/ovn-controller.log")
+
+
+def test_new_certificates_of_its_console_do_not_stall_a_server(reference: Site) -> None:
+    """QEMU's main thread also passes the server's packets."""
+    server = first(reference)
+    process = reference.on(server[HOST], "pgrep", "-f", f"[-]uuid {server['id']}").strip()
+
+    def processor_seconds() -> float:
+        return int(reference.on(server[HOST], "cat", f"/proc/{process}/task/{process}/stat").split()[13]) / 100
+
+    before = processor_seconds()
+    reference.on(server[HOST], "virsh", f"domdisplay-reload {server['id']};" * 5)
+    assert processor_seconds() - before < 1

@@ -10,6 +10,7 @@ No compute node has one, and QEMU's own opens no console (`quorate.credentials.c
 from quorate.cluster.model import Cluster
 from quorate.services import openstack
 from quorate.services.blocks.own_settings import Default
+from quorate.services.compute.migration import DH_GROUP
 from quorate.services.openstack.programs import HANG_TIMER, Program, Service, certificate
 from quorate.services.parts import Backend, File, Listener, Part, Reach, Secret
 
@@ -96,6 +97,7 @@ def qemu_files(libvirt: str) -> tuple[File, ...]:
     """The files of a compute node. `libvirt` is the unit."""
     pair = (Secret("internal-console-server"),)
     return (
+        File(f"{QEMU_FOLDER}/dh-params.pem", (DH_GROUP,)),
         File(f"{QEMU_FOLDER}/ca-crl.pem", (Secret("internal-console-revoked"),), restarts=(RELOAD,)),
         File(f"{QEMU_FOLDER}/ca-cert.pem", TRUSTED, restarts=(RELOAD,)),
         *(

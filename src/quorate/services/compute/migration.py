@@ -24,6 +24,17 @@ UNITS = (Unit(TLS_SOCKET, enabled=True), Unit(SSH, enabled=True))
 FOLDER = "/etc/quorate/migration"
 QEMU_FOLDER = "/etc/pki/qemu"
 """libvirt's default, which its AppArmor profile permits. The names of the files are QEMU's."""
+DH_GROUP = """\
+-----BEGIN DH PARAMETERS-----
+MIIBCAKCAQEA//////////+t+FRYortKmq/cViAnPTzx2LnFg84tNpWp4TZBFGQz
++8yTnc4kmz75fS/jY2MMddj2gbICrsRhetPfHtXV/WVhJDP1H18GbtCFY2VVPe0a
+87VXE15/V8k1mE8McODmi3fipona8+/och3xWKE2rec1MKzKT0g6eXq8CrGCsyT7
+YdEIqUuyyOP7uWrat2DX9GgdT0Kj3jlN9K5W7edjcrsZCwenyO4KbXCeAvzhzffi
+7MA0BM0oNC9hkXL+nOmFg/+OTxIy7vKBg8P+OxtMb61zO7X8vC7CIAXFjvGDfRaD
+ssbzSibBsu/6iGtCOGEoXJf//////////wIBAg==
+-----END DH PARAMETERS-----
+"""
+"""ffdhe2048 of RFC 7919. Without a group, QEMU stalls its server for seconds to create one, whenever it reads keys."""
 HEAD = "# Written by Quorate from the cluster file."
 
 
@@ -75,6 +86,7 @@ tls_allowed_dn_list = [
         *(File(f"/etc/pki/libvirt/private/{side}key.pem", pair, 0o600, restarts) for side in sides),
         # QEMU reads these for each migration.
         File(f"{QEMU_FOLDER}/ca-cert.pem", (Secret("internal-qemu-ca"),)),
+        File(f"{QEMU_FOLDER}/dh-params.pem", (DH_GROUP,)),
         *(
             File(f"{QEMU_FOLDER}/{side}-{part}.pem", of_qemu, 0o640, group="libvirt-qemu")
             for side in sides
