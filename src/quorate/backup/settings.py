@@ -142,10 +142,10 @@ def _pack(file: Path, folder: Path, found: Mapping[str, str], own: Mapping[str, 
     # No times or owners of this machine. A link, for example to certificates elsewhere, becomes the file itself.
     with tarfile.open(fileobj=packed, mode="w", dereference=True) as archive:
         archive.add(file, file.name, filter=_neutral)
-        for path in sorted(folder.rglob("*")):
-            inside = path.relative_to(folder)
-            if inside.parts[0] not in LEFT_OUT and path.is_file() and path.suffix != ".lock":
-                archive.add(path, f"{folder.name}/{inside}", filter=_neutral)
+        kept = [each for each in folder.glob("*") if each.name not in LEFT_OUT]
+        for path in sorted([*kept, *(inner for each in kept for inner in each.rglob("*"))]):
+            if path.is_file() and path.suffix != ".lock":
+                archive.add(path, f"{folder.name}/{path.relative_to(folder)}", filter=_neutral)
         texts = {f"{file.stem}.running/{name}": text.encode() for name, text in found.items()}
         for name, content in {**own, **texts}.items():
             about = tarfile.TarInfo(name)
