@@ -18,7 +18,7 @@ test:
 test-lab: heavy-labs light-labs
 
 # These labs have only a database, or Identity too, in containers.
-LIGHT = $(patsubst %,tests/lab/test_%.py,day_two containers saved_lab small_site)
+LIGHT = $(patsubst %,tests/lab/test_%.py,hosts day_two containers saved_lab small_site)
 light-labs: setup
 	.venv/bin/pytest -v $(LIGHT)
 
@@ -26,7 +26,7 @@ heavy-labs: setup
 	.venv/bin/pytest -v tests/lab $(LIGHT:%=--ignore=%)
 
 # These tests mostly calculate, and tolerate a busy machine, so they run beside the light labs.
-PURE = $(addprefix tests/unit/,cluster proof reconcile)
+PURE = $(addprefix tests/unit/,bench cli cluster converge credentials design discovery environments live proof reconcile)
 pure: setup
 	.venv/bin/pytest -n 2 $(PURE)
 

@@ -34,6 +34,8 @@ from .tutorial import FILE, Tutorial
 QUORATE = Path(sys.executable).parent / "quorate"
 EXAMPLES = Path(__file__).parents[2] / "examples"
 CLUSTER_FILE = EXAMPLES / "database.yaml"
+BARE = ["--bare"] * bool(os.environ.get("QUORATE_TEST_BARE"))
+"""Kernel nodes need minutes to install packages, so only `make test-long` sets this. In CI, the small site is bare."""
 OPTIONAL_SERVICES = """\
   identity:
     openid: {issuer: "https://10.20.0.240/api/oidc", ca: lab, client_id: openstack, cli_client_id: openstack-cli}
@@ -62,7 +64,7 @@ ORDER = """
     own_settings features
     offerings first_tenant certificates accounts guests limits ceph_cloud_faults ceph_cloud_programs ceph_restore
     evacuation audit server_safety interrupted_work changes pinned_servers upgrade paths tutorial rotation
-    ceph_to_local_disks day_two containers saved_lab
+    ceph_to_local_disks hosts day_two containers saved_lab
 """
 """Files with the same lab follow each other, and those that change it for good come last. Others run at the end."""
 
@@ -199,11 +201,11 @@ class Site:
 
 @pytest.fixture(scope="session")
 def bare_site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """Three nodes with nothing but Debian and sshd; $QUORATE_TEST_SITE names the file of a lab that stays up."""
+    """Three kernel nodes before `apply`; $QUORATE_TEST_SITE names the file of a lab that stays up."""
     if there := os.environ.get("QUORATE_TEST_SITE"):
         yield Site(Path(there))
         return
-    yield from lab(tmp_path_factory.mktemp("site") / "lab.yaml", CLUSTER_FILE, "--bare")
+    yield from lab(tmp_path_factory.mktemp("site") / "lab.yaml", CLUSTER_FILE, *BARE)
 
 
 @pytest.fixture(scope="session")

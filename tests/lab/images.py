@@ -40,17 +40,18 @@ def build(text: str, **options) -> None:
         build_software(spec, Timed(spec.name))
 
 
-def for_containers() -> None:
-    """The other controllers begin with the image of the first lab."""
-    for text in (GALERA, TWIN, REFERENCE):
+def for_the_cloud() -> None:
+    """Its controllers begin with the image of the Galera lab."""
+    for text in (GALERA, REFERENCE):
         build(text, nodes=Nodes.CONTAINERS)
 
 
-def with_kernels() -> None:
+def the_others() -> None:
     with times.measured("image", "guest"):
         guest.build()
-    build(CLUSTER_FILE.read_text(), bare=True)
+    build(CLUSTER_FILE.read_text())
+    build(TWIN, nodes=Nodes.CONTAINERS, bare=True)
 
 
 if __name__ == "__main__" and os.geteuid() == 0:
-    in_parallel([for_containers, with_kernels])
+    in_parallel([for_the_cloud, the_others])

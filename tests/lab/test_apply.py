@@ -1,4 +1,4 @@
-"""`apply` from three hosts with Debian and sshd to a ready cluster, and its obstacles."""
+"""`apply` from three new hosts to a ready cluster with DRBD, and its obstacles."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from .conftest import QUORATE, Site, assert_quick_without_changes
 FOLDERS = ("/etc", "/usr/lib/quorate", "/var/lib/pacemaker")
 
 
-def test_a_host_without_anything_becomes_ready(site: Site) -> None:
+def test_new_hosts_become_ready(site: Site) -> None:
     status = site.await_ready()
     assert status["quorate"] is True
     disks = {replica["disk"] for replicas in status["replicas"].values() for replica in replicas.values()}
@@ -27,49 +27,6 @@ def test_a_second_run_changes_nothing_and_is_quick(site: Site) -> None:
     assert {node: _configuration(site.on(node, "cibadmin", "--query")) for node in before} == {
         node: _configuration(cib) for node, cib in before.items()
     }
-
-
-UNIT = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
-CONTROL = "Package: {}\nVersion: 1\nArchitecture: all\nMaintainer: nobody <nobody@invalid>\nDescription: eager\n"
-POSTINST = "#!/bin/sh\nset -e\nsystemctl enable eager\nsystemctl start eager\n"
-PACKAGE = """
-set -e; cd "$(mktemp --directory)"; mkdir -p p/DEBIAN p/usr/lib/systemd/system
-printf %s "$1" > p/usr/lib/systemd/system/$0.service; printf %s "$2" > p/DEBIAN/control
-printf %s "$3" > p/DEBIAN/postinst; chmod 755 p/DEBIAN/postinst; dpkg-deb --build p /root/$0.deb
-"""
-INSTALL = """
-import asyncio, sys
-from pathlib import Path
-from quorate.cli.site import Site
-from quorate.converge.packages import InstallPackages
-from quorate.hosts.inspection import inspect_hosts
-
-async def main():
-    step = InstallPackages("ctl3", (f"/root/{sys.argv[2]}.deb",), (f"{sys.argv[2]}.service",))
-    async with Site.open(Path(sys.argv[1])).hosts() as hosts:
-        await step.do(hosts, await inspect_hosts(hosts, step.requests()), print)
-
-asyncio.run(main())
-"""
-
-
-def install(site: Site, name: str) -> None:
-    """A package with a unit of this name. Its script starts `eager`."""
-    site.on("ctl3", "sh", "-c", PACKAGE, name, UNIT, CONTROL.format(name), POSTINST)
-    subprocess.run(site.python("-c", INSTALL, site.file, name), timeout=300, check=True)
-
-
-def test_an_installation_blocks_the_start_of_its_own_units_only(site: Site) -> None:
-    """Keystone's package enables and starts its unit. With a masked unit, its installation would fail."""
-    try:
-        install(site, "eager")
-        assert site.on("ctl3", "systemctl", "is-enabled", "eager").strip() == "enabled"
-        assert site.on("ctl3", "systemctl", "is-active", "eager", check=False).strip() == "inactive"
-        install(site, "later")
-        assert site.on("ctl3", "systemctl", "is-active", "eager", check=False).strip() == "active"
-    finally:
-        site.on("ctl3", "systemctl", "disable", "--now", "eager", check=False)
-        site.on("ctl3", "sh", "-c", "dpkg --purge eager later; rm /var/lib/quorate/pending/new:*", check=False)
 
 
 def test_no_secret_where_others_could_read_it(site: Site) -> None:
@@ -185,29 +142,6 @@ def test_a_host_that_is_off_is_named(site: Site) -> None:
     assert site.json("status", status=1)["nodes"]["ctl3"]["reachable"] is False
     site.quorate("lab", "up")
     site.quorate("apply")
-
-
-def test_wrong_ssh_keys_are_named(site: Site, tmp_path: Path) -> None:
-    other_key = _other_key(tmp_path / "other")
-    hosts_key = re.sub(rb"(?m)^ctl2 .*", b"ctl2 " + other_key, (site.state / "lab/known_hosts").read_bytes())
-    _refused_with(site, site.state / "lab/known_hosts", hosts_key, "ctl2", "host key")
-    _refused_with(site, site.state / "lab/ssh_key", (tmp_path / "other").read_bytes(), "key")
-    assert site.json("apply")["changed"] is False
-
-
-def _refused_with(site: Site, file: Path, content: bytes, *words: str) -> None:
-    kept = file.read_bytes()
-    file.write_bytes(content)
-    try:
-        refused = site.quorate("apply", status=1).stderr
-    finally:
-        file.write_bytes(kept)
-    assert all(word in refused for word in words)
-
-
-def _other_key(file: Path) -> bytes:
-    subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", file], check=True)
-    return b" ".join(file.with_suffix(".pub").read_bytes().split()[:2])
 
 
 def _configuration(cib: str) -> str:

@@ -19,6 +19,7 @@ from quorate.services.parts import Reach
 
 from ..listening import COMMAND, PROCESSES, compare, of_other_users
 from ..port_table import documented, port_of
+from . import preloaded
 from .conftest import QUORATE, Site, assert_quick_without_changes
 
 CLIENT = Path(sys.executable).parent / "openstack"
@@ -28,8 +29,7 @@ MOST_MEMORY = 2 << 30
 
 def stock_client(site: Site, *words: str) -> Any:
     """What the stock client says, with nothing but the clouds.yaml that Quorate wrote."""
-    argv = [str(QUORATE), "lab", "run", "--file", str(site.file), "--", str(CLIENT), *words, "-f", "json"]
-    done = subprocess.run(argv, capture_output=True, text=True, timeout=120, check=False)
+    done = preloaded.run(["openstack", *words, "-f", "json"], 120, in_lab_of=site.file)
     assert done.returncode == 0, f"openstack {' '.join(words)}: {done.stdout}{done.stderr}"
     return json.loads(done.stdout)
 
