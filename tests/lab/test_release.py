@@ -5,19 +5,24 @@ $QUORATE_TEST_RELEASED names the cluster file of a running reference cloud with 
 
 import contextlib
 import json
+import re
+from pathlib import Path
 
 import pytest
 
 from quorate.lab import Lab
 
+from . import test_evacuation
 from .conftest import Site, await_that, make_ready
 from .older_backup import restore_into_newer_cloud
 from .releasing import NEW, OLD, name_release, running, upgrade
 from .silence import pinged
 from .test_changes import announced, under_load
 from .test_evacuation import Guest
+from .test_kernel_cloud import _written
 from .test_rotation import migrate
 from .test_takeover import key_manager, released_cloud  # noqa: F401
+from .test_three_machines import balancer
 from .test_total_loss import openstack
 from .test_upgrade import assert_no_write_is_lost
 
@@ -25,6 +30,22 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(5400)]
 
 CONTROLLERS = ("ctl1", "ctl2", "ctl3")
 EARLY = ("keystone", "glance-api", "placement-api", "cinder-api", "barbican-api")
+WORKERS = (
+    ("ctl1", "nova-conductor"),
+    ("ctl1", "nova-scheduler"),
+    ("ctl2", "cinder-scheduler"),
+    ("ctl3", "heat-engine"),
+)
+FREEZE = """
+import ctypes, os, sys
+SEIZE, INTERRUPT, ALL_THREADS = 0x4206, 0x4207, 0x40000000
+for thread in os.listdir(f"/proc/{sys.argv[1]}/task"):
+    for request in (SEIZE, INTERRUPT):
+        ctypes.CDLL(None).ptrace(request, int(thread), None, None)
+while os.path.exists(f"/proc/{sys.argv[1]}"):
+    os.waitid(os.P_ALL, 0, os.WEXITED | ALL_THREADS)
+"""
+"""Stops a process as a debugger does. Unlike SIGSTOP, only its hang timer finds that."""
 
 
 @pytest.fixture
@@ -46,6 +67,11 @@ def releases(cloud: Site, units, hosts=CONTROLLERS) -> set[str]:
     return {running(cloud, host, unit) for host in hosts for unit in units}
 
 
+def processes(cloud: Site, host: str, unit: str) -> list[int]:
+    listed = cloud.on(host, "cat", f"/sys/fs/cgroup/system.slice/{unit}.service/cgroup.procs", check=False)
+    return [int(each) for each in listed.split() if each.isdecimal()]
+
+
 def new_secret(cloud: Site) -> str:
     """Returns the expression that reads it."""
     secret = key_manager(cloud, "create_secret(payload='kept', payload_content_type='text/plain').secret_id")
@@ -58,9 +84,25 @@ def test_the_dry_run_has_the_checks_and_the_outages(cloud: Site) -> None:
     make_ready(cloud)
     name_release(cloud, NEW)
     announced(done := cloud.quorate("upgrade", "--dry-run"))
-    assert done.stderr.count("checks passed") == 8
+    assert done.stderr.count("checks passed") == 9
     assert "its tables change" in done.stdout
     assert releases(cloud, EARLY) == {OLD}
+
+
+def test_the_old_neutron_removes_an_interface_of_the_new_one(cloud: Site) -> None:
+    def ovn(*words: str) -> str:
+        return cloud.on("ctl1", "ovn-nbctl", "--no-leader-only", *words)
+
+    openstack(cloud, "network", "create", "newer")
+    openstack(cloud, "subnet", "create", "--network=newer", "--subnet-range=10.99.0.0/24", "newer")
+    router = "neutron-" + openstack(cloud, "router", "create", "-f", "value", "-c", "id", "newer")
+    openstack(cloud, "router", "add", "subnet", "newer", "newer")
+    port = ovn("lrp-list", router).split()[0]
+    ovn("set", "Logical_Router_Port", port, f'external_ids:"neutron:router_name"={router}')
+    openstack(cloud, "router", "remove", "subnet", "newer", "newer")
+    assert not ovn("lrp-list", router)
+    for kind in ("router", "network"):
+        openstack(cloud, kind, "delete", "newer")
 
 
 def test_it_is_taken_back_from_the_point_of_no_return(cloud: Site) -> None:
@@ -81,7 +123,7 @@ def test_it_is_taken_back_from_the_point_of_no_return(cloud: Site) -> None:
 def test_it_ends_despite_a_kill_and_a_power_cut(cloud: Site) -> None:
     secret = new_secret(cloud)
     name_release(cloud, NEW)
-    with undisturbed_server(cloud):
+    with undisturbed_server(cloud), balancer(cloud) as (_, address):
         with under_load(cloud):
             assert upgrade(cloud, at="ctl2: compute-api restarted") == -9
         assert "unfinished" in str(cloud.json("status", status=None)["warnings"])
@@ -91,6 +133,7 @@ def test_it_ends_despite_a_kill_and_a_power_cut(cloud: Site) -> None:
         await_that(lambda: cloud.boot("ctl2") not in ("", boot), "the return of ctl2", 600)
         with under_load(cloud):
             assert not upgrade(cloud)
+        assert _written(cloud, address)
     assert key_manager(cloud, secret) == "kept"
 
 
@@ -99,6 +142,38 @@ def test_afterwards_all_hosts_run_the_new_release(cloud: Site) -> None:
     assert releases(cloud, ("nova-compute", "neutron-ovn-metadata-agent"), ("cmp1", "cmp2")) == {NEW}
     assert not cloud.json("plan")
     migrate(cloud)
+
+
+def test_a_new_load_balancer_answers(cloud: Site) -> None:
+    with balancer(cloud) as (_, address):
+        assert _written(cloud, address)
+
+
+@pytest.mark.needs("chromium")
+def test_the_dashboard_shows_the_server(cloud: Site, tmp_path: Path) -> None:
+    assert re.search(r"first\s.*\sActive\s.*Running", cloud.run("dashboard", tmp_path / "servers.png"), re.DOTALL)
+
+
+def test_frozen_workers_are_replaced(cloud: Site) -> None:
+    """Those of 2026.1 have eventlet or threads, and a parent or none."""
+    frozen = {}
+    for host, unit in WORKERS:
+        frozen[host, unit] = max(processes(cloud, host, unit))
+        cloud.on(host, "systemd-run", "python3", "-c", FREEZE, str(frozen[host, unit]))
+    for place, process in frozen.items():
+        await_that(lambda at=place, old=process: old not in (processes(cloud, *at) or [old]), f"a new {place}", 300)
+    make_ready(cloud)
+
+
+def test_the_server_is_evacuated(cloud: Site) -> None:
+    test_evacuation.test_a_server_survives_its_node(cloud, "power-loss")
+
+
+def test_tempest_s_smoke_tests_pass(cloud: Site) -> None:
+    make_ready(cloud)
+    found = cloud.json("verify", timeout=3000)
+    print("Measured:", {name: value for name, value in found.items() if name != "tests"})
+    assert found["passed"] > 80
 
 
 def test_a_backup_of_the_old_release_is_restored(cloud: Site) -> None:

@@ -102,14 +102,14 @@ def test_a_galera_cluster_and_its_backups_are_taken_over(tmp_path: Path) -> None
 
 @pytest.fixture
 def released_cloud(shared, tmp_path: Path) -> Site:
-    """The reference cloud after `quorate demo` of its release, with Barbican; or $QUORATE_TEST_RELEASED."""
+    """The reference cloud after `quorate demo` of its release, with Barbican and Octavia; or $QUORATE_TEST_RELEASED."""
     old = release(WITH_CEPH, tmp_path)
     text = (tmp_path / "examples/cloud-ceph.yaml").read_text()
 
     def demo(site: Site) -> None:
         subprocess.run([QUORATE, "demo", "--file", site.file], env=old, check=True)
 
-    return shared("released", text.replace("services:\n", "services:\n  key-manager:\n"), demo)
+    return shared("released", text.replace("services:\n", "services:\n  key-manager:\n  load-balancer:\n"), demo)
 
 
 def key_manager(cloud: Site, expression: str) -> str:
