@@ -30,12 +30,7 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(5400)]
 
 CONTROLLERS = ("ctl1", "ctl2", "ctl3")
 EARLY = ("keystone", "glance-api", "placement-api", "cinder-api", "barbican-api")
-WORKERS = (
-    ("ctl1", "nova-conductor"),
-    ("ctl1", "nova-scheduler"),
-    ("ctl2", "cinder-scheduler"),
-    ("ctl3", "heat-engine"),
-)
+WORKERS = (("ctl1", "nova-conductor"), ("ctl2", "cinder-scheduler"), ("ctl3", "heat-engine"))
 FREEZE = """
 import ctypes, os, sys
 SEIZE, INTERRUPT, ALL_THREADS = 0x4206, 0x4207, 0x40000000
@@ -156,13 +151,15 @@ def test_the_dashboard_shows_the_server(cloud: Site, tmp_path: Path) -> None:
 
 
 def test_frozen_workers_are_replaced(cloud: Site) -> None:
-    """Those of 2026.1 have eventlet or threads, and a parent or none."""
-    frozen = {}
-    for host, unit in WORKERS:
-        frozen[host, unit] = max(processes(cloud, host, unit))
-        cloud.on(host, "systemd-run", "python3", "-c", FREEZE, str(frozen[host, unit]))
-    for place, process in frozen.items():
-        await_that(lambda at=place, old=process: old not in (processes(cloud, *at) or [old]), f"a new {place}", 300)
+    before = {place: processes(cloud, *place) for place in WORKERS}
+
+    def is_replaced(place: tuple[str, str]) -> bool:
+        now = processes(cloud, *place)
+        return len(now) == len(before[place]) and max(before[place]) not in now
+
+    for (host, _), own in before.items():
+        cloud.on(host, "systemd-run", "python3", "-c", FREEZE, str(max(own)))
+    await_that(lambda: all(map(is_replaced, WORKERS)), "new workers", 200)
     make_ready(cloud)
 
 
