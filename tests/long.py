@@ -46,7 +46,6 @@ def main():
         parser.error(f"no long test has {options.only!r} in its name")
     deadline, commit = began + 60 * options.minutes, ledger.commit()
     os.environ[recording.DEADLINE] = str(deadline)
-    os.environ.setdefault("QUORATE_TEST_BARE", "1")
     os.environ.setdefault("QUORATE_TEST_SAVED", str(cache.root() / "saved-labs"))
     with times.reported(ledger.ROOT / "build/times-long.tsv", began):
         while time.time() < deadline:

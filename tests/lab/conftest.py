@@ -34,8 +34,6 @@ from .tutorial import FILE, Tutorial
 QUORATE = Path(sys.executable).parent / "quorate"
 EXAMPLES = Path(__file__).parents[2] / "examples"
 CLUSTER_FILE = EXAMPLES / "database.yaml"
-BARE = ["--bare"] * bool(os.environ.get("QUORATE_TEST_BARE"))
-"""Kernel nodes need minutes to install packages, so only `make test-long` sets this. In CI, the small site is bare."""
 OPTIONAL_SERVICES = """\
   identity:
     openid: {issuer: "https://10.20.0.240/api/oidc", ca: lab, client_id: openstack, cli_client_id: openstack-cli}
@@ -201,11 +199,11 @@ class Site:
 
 @pytest.fixture(scope="session")
 def bare_site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """Three kernel nodes before `apply`; $QUORATE_TEST_SITE names the file of a lab that stays up."""
+    """Three nodes with nothing but Debian and sshd; $QUORATE_TEST_SITE names the file of a lab that stays up."""
     if there := os.environ.get("QUORATE_TEST_SITE"):
         yield Site(Path(there))
         return
-    yield from lab(tmp_path_factory.mktemp("site") / "lab.yaml", CLUSTER_FILE, *BARE)
+    yield from lab(tmp_path_factory.mktemp("site") / "lab.yaml", CLUSTER_FILE, "--bare")
 
 
 @pytest.fixture(scope="session")

@@ -40,18 +40,17 @@ def build(text: str, **options) -> None:
         build_software(spec, Timed(spec.name))
 
 
-def for_the_cloud() -> None:
-    """Its controllers begin with the image of the Galera lab."""
-    for text in (GALERA, REFERENCE):
+def for_containers() -> None:
+    """The other controllers begin with the image of the first lab."""
+    for text in (GALERA, TWIN, REFERENCE):
         build(text, nodes=Nodes.CONTAINERS)
 
 
-def the_others() -> None:
+def with_kernels() -> None:
     with times.measured("image", "guest"):
         guest.build()
-    build(CLUSTER_FILE.read_text())
-    build(TWIN, nodes=Nodes.CONTAINERS, bare=True)
+    build(CLUSTER_FILE.read_text(), bare=True)
 
 
 if __name__ == "__main__" and os.geteuid() == 0:
-    in_parallel([for_the_cloud, the_others])
+    in_parallel([for_containers, with_kernels])

@@ -1,4 +1,4 @@
-"""`apply` from three new hosts to a ready cluster with DRBD, and its obstacles."""
+"""`apply` from three hosts with Debian and sshd to a ready cluster, and its obstacles."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from .conftest import QUORATE, Site, assert_quick_without_changes
 FOLDERS = ("/etc", "/usr/lib/quorate", "/var/lib/pacemaker")
 
 
-def test_new_hosts_become_ready(site: Site) -> None:
+def test_a_host_without_anything_becomes_ready(site: Site) -> None:
     status = site.await_ready()
     assert status["quorate"] is True
     disks = {replica["disk"] for replicas in status["replicas"].values() for replica in replicas.values()}

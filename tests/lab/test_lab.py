@@ -10,7 +10,7 @@ import pytest
 
 from quorate.lab import Lab
 
-from .conftest import BARE, CLUSTER_FILE, QUORATE, Site, await_that
+from .conftest import CLUSTER_FILE, QUORATE, Site, await_that
 
 
 @pytest.fixture
@@ -24,7 +24,7 @@ def other(tmp_path: Path) -> Iterator[Site]:
 
 @pytest.mark.long
 def test_two_labs_side_by_side_and_no_trace_of_one_that_went(bare_site: Site, other: Site) -> None:
-    other.quorate("lab", "up", *BARE)
+    other.quorate("lab", "up", "--bare")
     assert len(_traces(other)) >= 2 + 2 * 3, "a namespace, memory, and for each machine itself and its BMC"
     assert [machine["condition"] for machine in other.json("lab", "status")] == ["running"] * 3
     assert [machine["condition"] for machine in bare_site.json("lab", "status")] == ["running"] * 3
@@ -36,7 +36,7 @@ def test_two_labs_side_by_side_and_no_trace_of_one_that_went(bare_site: Site, ot
     await_that(lambda: other.json("lab", "status", status=None)[2]["condition"] == "panicked", "ctl3 has panicked")
     assert any("sysrq" in line for line in other.json("lab", "status", status=None)[2]["console"])
     await_that(lambda: other.boot("ctl2") not in ("", before), "ctl2 is back")
-    other.quorate("lab", "up", *BARE)
+    other.quorate("lab", "up", "--bare")
     assert other.json("lab", "status")[2]["condition"] == "running"
 
     other.quorate("lab", "down")
@@ -57,7 +57,7 @@ def test_a_session_ends_when_its_machine_loses_power(bare_site: Site) -> None:
             assert session.wait(timeout=60) == 255  # ssh(1): an error of the connection
         finally:
             session.kill()
-    bare_site.quorate("lab", "up", *BARE)
+    bare_site.quorate("lab", "up", "--bare")
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ def test_interrupted_anywhere_it_leaves_no_process_and_a_second_run_repairs(
     bare_site: Site, other: Site, phase: str
 ) -> None:
     # A shell's background jobs, and so perhaps a CI's, are started with Ctrl-C ignored.
-    argv = ["env", "--default-signal=INT", str(QUORATE), "lab", "up", *BARE, "--file", str(other.file)]
+    argv = ["env", "--default-signal=INT", str(QUORATE), "lab", "up", "--bare", "--file", str(other.file)]
     process = subprocess.Popen(argv, stderr=subprocess.PIPE, text=True, start_new_session=True)
     assert process.stderr
     for line in process.stderr:
@@ -80,7 +80,7 @@ def test_interrupted_anywhere_it_leaves_no_process_and_a_second_run_repairs(
     assert "Interrupted" in words
     assert [trace for trace in _traces(other) if ": " in trace] == []
     if phase.startswith("Boot"):  # the furthest that it came: what is there must do for a second run
-        other.quorate("lab", "up", *BARE)
+        other.quorate("lab", "up", "--bare")
         assert [machine["condition"] for machine in other.json("lab", "status")] == ["running"] * 3
     other.quorate("lab", "down")
     assert _traces(other) == []

@@ -53,13 +53,13 @@ TWIN = twin(FILE.encode(), "site.yaml").text
 
 @pytest.fixture(scope="module")
 def empty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
-    """Hosts with nothing but Debian and sshd; or $QUORATE_TEST_SMALL."""
+    """The hosts before `apply`; or $QUORATE_TEST_SMALL."""
     if there := os.environ.get("QUORATE_TEST_SMALL"):
         yield Site(Path(there))
         return
     example = tmp_path_factory.mktemp("small") / "example.yaml"
     example.write_text(TWIN)
-    yield from lab(example.with_name("small.yaml"), example, "--bare", "--nodes", "containers", "--boot-delay=5")
+    yield from lab(example.with_name("small.yaml"), example, "--nodes", "containers", "--boot-delay=5")
 
 
 @pytest.fixture(scope="module")

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from .conftest import BARE, QUORATE, Site
+from .conftest import QUORATE, Site
 
 
 @pytest.fixture
@@ -47,7 +47,7 @@ def test_parts_fail_with_all_that_hangs_on_them_and_come_back(whole: Site) -> No
     assert not any(bmc for _, bmc, _ in machines(whole).values())
     whole.quorate("lab", "heal")
     assert machines(whole) == dict.fromkeys(("ctl1", "ctl2", "ctl3"), ("running", True, set()))
-    whole.quorate("lab", "up", *BARE)  # waits until all of them answer
+    whole.quorate("lab", "up", "--bare")  # waits until all of them answer
 
 
 def test_a_part_that_is_none_is_bad_input_and_breaks_nothing(whole: Site) -> None:
