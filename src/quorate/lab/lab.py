@@ -189,7 +189,7 @@ class Lab:
         shutil.rmtree(self._memory, ignore_errors=True)
         self.ssh_config.unlink(missing_ok=True)
         if self.folder.exists():
-            shutil.rmtree(self.folder)
+            _remove(self.folder)
 
     def status(self) -> list[MachineStatus]:
         """The state of every machine."""
@@ -448,6 +448,20 @@ class Lab:
         with ThreadPoolExecutor() as pool:
             for result in [pool.submit(wait, machine) for machine in self.machines()]:
                 result.result()
+
+
+def _remove(folder: Path) -> None:
+    """With the mount option `discard`, each deleted file may wait for the disk. Containers have tens of thousands."""
+
+    def empty(path: str, names: list[str]) -> None:
+        for name in names:
+            Path(path, name).unlink()
+
+    if not folder.is_symlink():
+        with ThreadPoolExecutor(16) as pool:
+            for path, _, names in os.walk(folder):
+                pool.submit(empty, path, names)
+    shutil.rmtree(folder)  # reports the errors
 
 
 def _without(these: tuple[T, ...], others: tuple[T, ...]) -> list[T]:
