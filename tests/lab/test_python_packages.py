@@ -61,7 +61,7 @@ def test_a_broken_package_reaches_one_host_and_is_reverted(small, tmp_path, monk
     small.quorate("packages", "pin", f"msgpack=={USUAL}+broken")
     with under_load(small):
         with running("upgrade", "--yes", "--no-backup", "--file", small.file):
-            await_that(lambda: "A failed action" in str(small.json("status", status=None)["missing"]), "a failure", 900)
+            await_that(lambda: "api_start_0" in str(small.json("status", status=None)["missing"]), "a failure", 900)
         after = small.json("status", status=1)["openstack"]
         assert [node for node in NODES if after[node] != before[node]] == ["ctl1"]
         assert "Upgraded: ctl1." in small.quorate("upgrade", "--yes", "--no-backup", "--revert").stdout
