@@ -15,12 +15,12 @@ from quorate.errors import Refused
 from quorate.hosts import Hosts
 from quorate.hosts.facts import HostState, Request
 from quorate.hosts.inspection import inspect_hosts, states_of
+from quorate.services.openstack.programs import UWSGI
 
 MARKS = "/var/lib/quorate/pending"
 BEGUN = "upgrade:"
 """The name of the new release follows."""
 FINAL = "upgraded-tables"
-UWSGI = "/etc/quorate/uwsgi/"
 ENVIRONMENT = re.compile(rf"^virtualenv = {ENVIRONMENTS}/([\d.]+)$", re.MULTILINE)
 UNCHANGED = "Nothing was changed."
 

@@ -8,8 +8,10 @@ from dataclasses import dataclass
 
 from quorate.hosts import Result
 from quorate.hosts.facts import CommandOutput, FileState, HostState, UnitState
-from quorate.live.releases import MARKS, UWSGI
+from quorate.live.releases import MARKS
+from quorate.services.openstack.programs import UWSGI
 from quorate.steps.host.files import write
+from quorate.steps.pacemaker.managed import managed
 
 from .settled import MONITOR, secret
 
@@ -40,7 +42,8 @@ class Cloud:
         self.files = {(each.host, each.path): (each.content, 0) for each in file_steps(design)}
         self.resources = {each.id: each for each in design.resources if each.id.startswith(tuple(design.releases))}
         self.running, self.bans, self.ran = {}, set(), []
-        self.broken, self.changes_left = "", -1
+        self.broken, self.unreachable, self.changes_left = "", "", -1
+        self.backends = {(host, each.unit): own for each in managed(design) for host, own in each.backends.items()}
         for host, resource in itertools.product(self.names, self.resources):
             if host == self.names[0] or "clone-max" not in self.resources[resource].meta:
                 self.start(host, *self.units(resource))
@@ -114,7 +117,14 @@ class Controller:
             await self.put(each.path, each.content)
 
     async def python(self, *_):
-        """HAProxy doesn't answer."""
+        """HAProxy's healthy servers. The new release of `unreachable` runs, but fails its checks."""
+        cloud = self.cloud
+        return [
+            server
+            for (host, unit), (release, _) in cloud.running.items()
+            if (unit, release) != (cloud.unreachable, "2026.1")
+            for server in cloud.backends.get((host, unit), ())
+        ]
 
     async def run(self, *argv, **options):
         cloud = self.cloud

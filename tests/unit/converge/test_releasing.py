@@ -148,6 +148,7 @@ def cloud(monkeypatch):
         "converge.obstacles.find": lambda *_: [],
         "converge.sizes.measure": AsyncMock(return_value=1),
         "steps.pacemaker.together.STEADY": 0,
+        "steps.pacemaker.bans.CHECKED_WITHIN": 0,
         "cloud.releasing.procedure.save_if_outdated": Mock(),
         "site.holders.note": Mock(),
     }
@@ -225,6 +226,16 @@ def test_the_last_metadata_api_stays_until_the_others_run(cloud):
     with pytest.raises(QuorateError, match=cloud.broken):
         upgrade()
     assert cloud.releases(cloud.broken) == {OLD}
+
+
+def test_the_last_server_that_haproxy_reaches_is_not_restarted(cloud):
+    cloud.unreachable = "glance-api.service"
+    for _ in range(2):
+        with pytest.raises(QuorateError, match=r"ctl3: .*image-api .*HAProxy"):
+            upgrade()
+        assert cloud.running["ctl3", cloud.unreachable][0] == OLD
+    upgrade(OLD)
+    assert cloud.releases() == {OLD}
 
 
 def test_data_is_not_migrated_while_a_compute_node_is_old(cloud):

@@ -55,6 +55,7 @@ from quorate.services.openstack.programs import (
     STOP_TIMEOUT,
     STOP_TIMEOUT_WITH_WORK,
     THREADS,
+    UWSGI,
     Program,
     Service,
     Settings,
@@ -160,7 +161,7 @@ def configuration(
 
 def _program(service: Service, program: Program, on: tuple[str, ...], cluster: Cluster) -> Part:
     resource = f"{service.name}-{program.name}"
-    ini = f"/etc/quorate/uwsgi/{resource}.ini"
+    ini = f"{UWSGI}{resource}.ini"
     release = cluster.release_of(service.name)
     is_worker = program in service.workers
     # A worker restarts with its leader.

@@ -20,6 +20,8 @@ from quorate.services.parts import Account, Endpoint, File, KeyRepository, Schem
 Text = oslo.Text
 Settings = oslo.Settings
 
+UWSGI = "/etc/quorate/uwsgi/"
+"""The folder with the configuration of each API server."""
 START_TIMEOUT = 90
 """Seconds. Python loads about two thousand modules. That takes a second or two, and ten on a lab node. A start that
 takes longer goes on beside the cluster's other actions (`quorate.node.agents.openstack_api`)."""

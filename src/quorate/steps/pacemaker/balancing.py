@@ -20,8 +20,9 @@ from quorate.hosts.facts import Request
 from quorate.progress import Say
 from quorate.services import front
 from quorate.services.front import plain_servers
+from quorate.services.openstack.programs import UWSGI
 from quorate.steps.host.files import WriteFile
-from quorate.steps.pacemaker.managed import LISTENS, RELOADED, UWSGI
+from quorate.steps.pacemaker.managed import LISTENS, RELOADED
 from quorate.steps.step import ClusterStep, Phase, Step, View
 
 CERTIFICATE = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n")

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from lxml import etree
 
 from quorate import node
-from quorate.errors import HostError
+from quorate.errors import HostError, Refused
 from quorate.hosts import Hosts
 from quorate.hosts.idle import wait_until_idle
 from quorate.hosts.waiting import Patience
@@ -39,7 +39,12 @@ class Restart:
         return {server for name, each in self.instances for server in each.backends.get(name, ())}
 
     async def do(self) -> None:
-        """Changes all bans at once. Otherwise Pacemaker would complete the first action before it begins the others."""
+        """Changes all bans at once. Otherwise Pacemaker would complete the first action before it begins the others.
+
+        Raises:
+            Refused: HAProxy has no other server for one of them.
+        """
+        await self._await_others()
         host = await self.hosts.host(self.instances[0][0])
         end = await host.run("date", "--utc", f"--date={RESTART_TIMEOUT:g} seconds", "+%F %TZ")
         bans = constraints([(name, each.resource) for name, each in self.instances], end.stdout.splitlines()[-1])
@@ -51,11 +56,33 @@ class Restart:
         await wait_until_idle(host, RESTART_TIMEOUT)
 
     async def await_requests(self) -> None:
-        """Until HAProxy uses them again, so that the next ones may stop. It gives up silently."""
+        """Until HAProxy uses them again, or for `CHECKED_WITHIN`. The next restart verifies that a server remains."""
         if servers := self._servers:
             async for _ in Patience(CHECKED_WITHIN):
                 if all(found is None or servers <= {*found} for found in await self._in_use()):
                     return
+
+    async def _await_others(self) -> None:
+        """Pacemaker monitors an instance from its own host. HAProxy may reject it, for example for its certificate."""
+        if not (stopping := self._servers):
+            return
+        backends = [
+            (name, each, {*servers})
+            for name, each in self.instances
+            for servers in zip(*each.backends.values(), strict=False)
+        ]
+        async for _ in Patience(CHECKED_WITHIN):
+            healthy = {server for found in await self._in_use() for server in found or ()}
+            last = [(name, each) for name, each, servers in backends if (own := servers & healthy) and own <= stopping]
+            if not last:
+                return
+        name, each = last[0]
+        raise Refused(
+            f"{each.primitive} wasn't restarted: its other instances fail HAProxy's health checks",
+            where=name,
+            means="A restart would be an outage.",
+            todo=f"`journalctl -u {front.UNIT}` shows the reason. Correct it, and repeat the command.",
+        )
 
     async def _announce(self) -> None:
         """Only after the servers have begun to fail their checks. The next check would revert it otherwise."""

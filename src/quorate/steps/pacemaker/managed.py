@@ -15,12 +15,12 @@ from quorate.hosts import pacemaker
 from quorate.hosts.facts import HostState, Request
 from quorate.services import front
 from quorate.services.blocks import own_settings
+from quorate.services.openstack.programs import UWSGI
 from quorate.services.parts import Clone, Secret, ServiceDesign
 from quorate.steps.step import View, is_active
 
 RELOADED = {front.UNIT: front.VALIDATOR}
 """Units of Pacemaker that can reload their files, with the command that validates them."""
-UWSGI = "/etc/quorate/uwsgi/"
 LISTENS = re.compile(r"^https-socket = ([\d.:]+),(.+),", re.MULTILINE)
 """Where an API server listens by TLS, and its certificate, in uWSGI's configuration."""
 
