@@ -7,6 +7,7 @@ import json
 import select
 import sys
 import time
+from urllib.parse import urlsplit
 
 import openstack
 from keystoneauth1.adapter import Adapter
@@ -19,9 +20,11 @@ READS = {
     "compute": "/servers",
     "block_storage": "/volumes",
 }
+IDLE = 10
+"""Seconds after which a connection isn't reused. HAProxy closes it at 10.7, and a request of that moment would fail."""
 
 if __name__ == "__main__":
-    cloud, seconds, failures = openstack.connect(api_timeout=60), [], []
+    cloud, seconds, failures, used = openstack.connect(api_timeout=60), [], [], {}
     if sys.argv[1:]:
         cloud = cloud.connect_as(username=sys.argv[1], password=sys.argv[2])
     reads = READS if cloud.has_service("network") else {"identity": READS["identity"]}
@@ -31,11 +34,14 @@ if __name__ == "__main__":
     print("ready", flush=True)
     while not select.select([sys.stdin], [], [], 0.5)[0]:
         (method, url), began = requests[len(seconds) % len(requests)], time.monotonic()
+        if began - used.get(port := urlsplit(url).port, 0) > IDLE:
+            cloud.session.session.close()
         try:
             body = {"network": {"description": str(began)}} if method == "PUT" else None
             cloud.session.request(url, method, json=body)
         except ClientException as error:
-            failures.append(f"{time.strftime('%T')} {method} {url}: {error}")
-            print(failures[-1], file=sys.stderr)
-        seconds.append(time.monotonic() - began)
+            print(what := f"{time.strftime('%T')} {method} {url}: {error}", file=sys.stderr)
+            failures.append((began, time.monotonic(), what))
+        used[port] = time.monotonic()
+        seconds.append(used[port] - began)
     print(json.dumps({"requests": len(seconds), "slowest": round(max(seconds), 1), "failures": failures}))

@@ -33,16 +33,18 @@ def cloud(reference):
 
 @contextlib.contextmanager
 def under_load(site, *login):
-    command = site.python("-m", "tests.lab.api_load", *login)
+    """No request may fail, except in the outages that the caller adds to the list: pairs of monotonic times."""
+    command, outages = site.python("-m", "tests.lab.api_load", *login), []
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
     with subprocess.Popen(command, cwd=EXAMPLES.parent, **pipes) as client:
         assert client.stdout.readline()
         try:
-            yield
+            yield outages
         finally:
             print("Measured:", seen := json.loads(client.communicate()[0]))
     assert seen["requests"]
-    assert not seen["failures"]
+    for began, ended, what in seen["failures"]:
+        assert any(start <= ended and began <= end for start, end in outages), what
 
 
 def announced(done):

@@ -6,6 +6,7 @@ $QUORATE_TEST_RELEASED names the cluster file of a running reference cloud with 
 import contextlib
 import json
 import re
+import time
 from pathlib import Path
 
 import pytest
@@ -31,6 +32,8 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(5400)]
 CONTROLLERS = ("ctl1", "ctl2", "ctl3")
 EARLY = ("keystone", "glance-api", "placement-api", "cinder-api", "barbican-api")
 WORKERS = (("ctl1", "nova-conductor"), ("ctl2", "cinder-scheduler"), ("ctl3", "heat-engine"))
+FAILOVER = 30
+"""Seconds after a power cut in which requests may fail: half of the example's objective."""
 FREEZE = """
 import ctypes, os, sys
 SEIZE, INTERRUPT, ALL_THREADS = 0x4206, 0x4207, 0x40000000
@@ -118,17 +121,19 @@ def test_it_is_taken_back_from_the_point_of_no_return(cloud: Site) -> None:
 def test_it_ends_despite_a_kill_and_a_power_cut(cloud: Site) -> None:
     secret = new_secret(cloud)
     name_release(cloud, NEW)
-    with undisturbed_server(cloud), balancer(cloud) as (_, address):
-        with under_load(cloud):
-            assert upgrade(cloud, at="ctl2: compute-api restarted") == -9
+    with undisturbed_server(cloud), balancer(cloud) as (_, address), under_load(cloud) as outages:
+
+        def cut_power(_) -> None:
+            outages.append((time.monotonic(), time.monotonic() + FAILOVER))
+            Lab(cloud.state / "lab").power_off("ctl2")
+
+        assert upgrade(cloud, at="ctl2: compute-api restarted") == -9
         assert "unfinished" in str(cloud.json("status", status=None)["warnings"])
         boot = cloud.boot("ctl2")
-        # Without load: a power cut ends the requests that its controller has begun.
-        status = upgrade(cloud, at="ctl1: network-api", fault=lambda _: Lab(cloud.state / "lab").power_off("ctl2"))
+        status = upgrade(cloud, at="ctl1: network-api", fault=cut_power)
         await_that(lambda: cloud.boot("ctl2") not in ("", boot), "the return of ctl2", 600)
         if status:  # it continues by itself if the controller returns soon
-            with under_load(cloud):
-                assert not upgrade(cloud)
+            assert not upgrade(cloud)
         assert _written(cloud, address)
     assert key_manager(cloud, secret) == "kept"
 

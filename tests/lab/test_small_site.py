@@ -183,9 +183,22 @@ def test_a_backup_from_before_a_rotation_is_restored_with_the_new_passwords(smal
 
 
 @pytest.mark.long
+def test_a_dry_run_names_a_setting_that_the_next_release_lacks(small: Site) -> None:
+    before = small.file.read_text()
+    own = "  identity: {settings: {keystone.conf: {DEFAULT: {watch_log_file: false}}}}\n"
+    try:
+        small.file.write_text(re.sub("  identity:\n(    .*\n)*", own, before))
+        name_release(small, NEW)
+        done = small.quorate("upgrade", "--dry-run")
+    finally:
+        small.file.write_text(before)
+    assert "keystone: 3 of 3 checks passed" in done.stderr
+    assert "watch_log_file: the installed keystone has no such option" in " ".join(done.stderr.split())
+
+
+@pytest.mark.long
 def test_an_upgrade_is_taken_back_without_a_failed_request(small: Site) -> None:
     name_release(small, NEW)
-    assert "keystone: 3 of 3 checks passed" in small.quorate("upgrade", "--dry-run").stderr
     with under_load(small):
         assert not upgrade(small, "--reversible")
         assert {running(small, node, "keystone") for node in NODES} == {NEW}
