@@ -59,7 +59,7 @@ ORDER = """
     interrupted_apply lab twin apply links slow_probe two_primaries power_loss must_fail production recover backup
     drills galera move_to_galera total_loss openstack planned_work wires converging volumes kernel_cloud stock_client
     takeover release new_release patches ceph_cloud key_manager token_cache audit_trail checklists openid stores
-    own_settings features
+    own_settings features mac_ageing
     offerings first_tenant certificates accounts guests limits ceph_cloud_faults ceph_cloud_programs ceph_restore
     evacuation audit server_safety interrupted_work changes pinned_servers upgrade paths tutorial rotation
     ceph_to_local_disks hosts day_two containers saved_lab

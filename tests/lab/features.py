@@ -121,7 +121,7 @@ class Member:
         ports |= {"internal_port_id": parent.id, "internal_ip_address": inner}
         rule = own.create_floating_ip_port_forwarding(outer, **ports)
         self.later(own.delete_floating_ip_port_forwarding, outer, rule)
-        print(parent.id, child.id, router.id, outer.floating_ip_address, inner, flush=True)
+        print(parent.id, child.id, outer.floating_ip_address, inner, flush=True)
         sys.stdin.readline()
 
     def q35(self):

@@ -33,11 +33,10 @@ def test_a_member_uses_qos_trunks_and_port_forwarding(reference: Site) -> None:
     def ovn(*words: str) -> str:
         return reference.on("ctl1", "ovn-nbctl", "--no-leader-only", "--bare", *words)
 
-    with in_use(reference, "networks") as (parent, child, router, outer, inner):
+    with in_use(reference, "networks") as (parent, child, outer, inner):
         await_that(lambda: f"{outer}:2222={inner}:22" in ovn("list", "Load_Balancer"), "the forwarding")
         assert parent in ovn("find", "QoS", "bandwidth:rate=7777")
         assert child in ovn("find", "Logical_Switch_Port", f"parent_name={parent}", "tag=77")
-        assert router in ovn("find", "Logical_Router", "options:mac_binding_age_threshold=300")
 
 
 @pytest.mark.long

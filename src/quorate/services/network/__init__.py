@@ -117,8 +117,7 @@ def settings(network: NetworkService, cluster: Cluster) -> Settings:
             "ovn_sb_connection": south,
             **{f"ovn_{side}_{name}": path for side in ("nb", "sb") for name, path in tls.items()},
             "ovn_metadata_enabled": "true",
-            # Seconds. By default, a router never forgets a neighbour's MAC address, even if its IP address has moved.
-            "mac_binding_age_threshold": Default("300"),
+            # No `mac_binding_age_threshold` before OVN 25.03.3: it interrupts floating IPs.
             **({"dns_servers": ",".join(map(str, network.resolvers))} if network.resolvers else {}),
             # Milliseconds, and seconds. After the loss of a server, clients would use it for another two minutes, and
             # wait up to three until they try the next one.
