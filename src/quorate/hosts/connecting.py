@@ -9,6 +9,7 @@ import contextlib
 import os
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import asyncssh
 
@@ -56,7 +57,7 @@ async def connect(
     is_indirect = settings.get("ProxyJump") or settings.get("ProxyCommand")
     try:
         async with jumps if jumps and is_indirect else contextlib.nullcontext(), asyncio.timeout(CONNECT_TIMEOUT):
-            return await asyncssh.connect(
+            connection = await asyncssh.connect(
                 endpoint.address,
                 port=() if settings.get("Port") else endpoint.port,
                 username=() if settings.get("User") else endpoint.user,
@@ -87,6 +88,19 @@ async def connect(
         raise _unreachable(where, f"the SSH connection failed: {error.reason or type(error).__name__}") from None
     except OSError as error:
         raise _unreachable(where, os.strerror(error.errno).lower() if error.errno else str(error)) from None
+    _count_data_as_keepalive(connection)
+    return connection
+
+
+def _count_data_as_keepalive(connection: Any) -> None:
+    """Otherwise asyncssh counts only the answers to its requests, which wait behind up to 2 MB of an upload."""
+    receive = connection.data_received
+
+    def data_received(*arguments: object) -> None:
+        connection._keepalive_count = 0
+        receive(*arguments)
+
+    connection.data_received = data_received
 
 
 def _config_files(ssh_config: Path | None) -> list[str] | tuple[()]:
