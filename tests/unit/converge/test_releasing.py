@@ -136,6 +136,7 @@ def cloud(monkeypatch):
         "site.Site.secret": staticmethod(secret),
         "cli.changing.upgrade.only_one": contextlib.nullcontext,
         "cli.backups.backup.make": lambda *_: cloud.ran.append(("backup",)),
+        "backup.failures.missing_programs": AsyncMock(return_value=[]),
         "cloud.releasing.present.work_out": design_of,
         "cloud.releasing.checks.install": AsyncMock(),
         "cloud.health.look": AsyncMock(return_value=SimpleNamespace(missing=[])),
@@ -172,6 +173,13 @@ def test_a_dry_run_announces_the_outages_and_changes_no_service(cloud, capsys):
     assert "block-storage stop, outage of about" in shown
     assert (cloud.files, cloud.running) == before
     assert {each[0] for each in cloud.ran} == {f"{name}-status" for name in checks.CONFIGURATIONS}
+
+
+def test_a_dry_run_finds_that_the_backup_would_fail(cloud, monkeypatch):
+    monkeypatch.setattr("quorate.backup.failures.missing_programs", AsyncMock(return_value=["age"]))
+    with pytest.raises(QuorateError, match=r"ctl1: .*apt install age.*--no-backup"):
+        upgrade(dry_run=True)
+    upgrade(dry_run=True, no_backup=True)
 
 
 def test_it_goes_back_until_the_point_of_no_return(cloud):

@@ -1,6 +1,6 @@
 """`quorate upgrade` if the cluster file names another release of OpenStack than the cloud has."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 import typer
 
@@ -12,14 +12,22 @@ from quorate.errors import Refused
 from quorate.live.effects import by_service
 
 
-def change(upgrade: Upgrade, back_up: Callable[[], None], *, dry_run: bool, yes: bool, reversible: bool) -> None:
+def change(
+    upgrade: Upgrade,
+    backup_hosts: Sequence[str],
+    back_up: Callable[[], None],
+    *,
+    dry_run: bool,
+    yes: bool,
+    reversible: bool,
+) -> None:
     """Announces the upgrade, and begins it, continues it or takes it back."""
     old, new, standing = upgrade.route.old.name, upgrade.route.new.name, upgrade.standing
     if reversible and standing.is_final:
         raise Refused("the upgrade has passed its point of no return", where="--reversible", todo="Omit this option.")
     (_announce_return if upgrade.goes_back else _announce)(upgrade)
     if not upgrade.goes_back and (dry_run or not standing.goal):
-        _show(upgrade.examine())
+        _show(upgrade.examine(backup_hosts))
     if dry_run:
         return
     if not yes:

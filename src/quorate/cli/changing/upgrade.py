@@ -62,7 +62,7 @@ def upgrade(
             if host or stop_servers or revert:
                 what = "`--host`, `--stop-servers` and `--revert` don't apply to a change of the release"
                 raise InputError(what, todo="Omit them. To take an upgrade back, name the old release in the file.")
-            release.change(change, back_up, dry_run=dry_run, yes=yes, reversible=reversible)
+            release.change(change, backup_hosts, back_up, dry_run=dry_run, yes=yes, reversible=reversible)
             return
         if reversible:
             what = f"the cloud has no other release than {site.cluster.openstack}"

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from quorate.backup import failures
 from quorate.cloud import applying, health
 from quorate.cloud.releasing.present import with_releases
 from quorate.cloud.releasing.stages import Route, Stage
@@ -64,12 +65,17 @@ class Findings:
     effects: list[Effect] = field(default_factory=list)
 
 
-async def examine(site: Site, route: Route, standing: Standing, shown: Progress, hosts: Hosts) -> Findings:
+async def examine(
+    site: Site, route: Route, standing: Standing, backup_hosts: Collection[str], shown: Progress, hosts: Hosts
+) -> Findings:
     """Raises QuorateError."""
     found = Findings()
     if not standing.goal:
         with shown.phase("Compare the hosts with the cluster file"):
             found.blockers += await _unready(with_releases(site, route.old.name, {}), hosts)
+    for name in () if standing.is_final else backup_hosts:
+        if missing := " ".join(await failures.missing_programs(await hosts.host(name))):
+            found.blockers.append(f"{name}: the backup needs `apt install {missing}` there. Or add `--no-backup`.")
     if found.blockers:
         return found
     special = (name for name, each in site.cluster.compute_nodes.items() if each.settings)

@@ -62,9 +62,9 @@ class Upgrade:
             each for each in self.route.remaining(self.site.design, self.standing) if each.is_reversible == reversible
         ]
 
-    def examine(self) -> checks.Findings:
+    def examine(self, backup_hosts: Sequence[str]) -> checks.Findings:
         """The dry run."""
-        return self.site.run(partial(checks.examine, self.site, self.route, self.standing, self.shown))
+        return self.site.run(partial(checks.examine, self.site, self.route, self.standing, backup_hosts, self.shown))
 
     def begin(self) -> None:
         """The stages before the point of no return."""
