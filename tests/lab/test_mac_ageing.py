@@ -12,6 +12,7 @@ from quorate.lab import Lab
 
 from .conftest import await_that, make_ready
 from .test_evacuation import Guest
+from .test_kernel_cloud import _written
 from .test_paths import gateway
 from .test_rotation import migrate
 
@@ -52,4 +53,5 @@ def test_ageing_interrupts_a_floating_ip_until_neutron_resets_it(reference):
     finally:
         reference.quorate("restart", "network", "--yes")
     await_that(lambda: not routers(reference, f"{OPTION}!=0"), "the default on all routers")
+    await_that(lambda: _written(reference, guest.address), "the switch has learned the gateway's port again", 60)
     assert not lost_pings(reference, guest.address)
