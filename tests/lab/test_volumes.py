@@ -3,6 +3,7 @@
 The third node stands for a compute node. It uses the volume with Quorate's settings for compute nodes.
 """
 
+import contextlib
 import json
 import os
 import subprocess
@@ -17,7 +18,10 @@ from quorate.cluster.loading import load
 from quorate.services.block_storage import initiator
 
 from .conftest import QUORATE, Site, await_that, lab
+from .releasing import NEW, name_release, running, upgrade
+from .test_changes import announced
 from .test_openstack import stock_client
+from .test_total_loss import openstack
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
@@ -28,7 +32,8 @@ services:
   database:
   messaging:
   identity:
-  block-storage: {store: drbd, size: 3GiB}
+  image:
+  block-storage: {store: drbd, size: 5GiB}
 """
 CLIENT = "ctl3"
 WRITER = Path(__file__).with_name("block_writer.py").read_text()
@@ -61,14 +66,18 @@ def blocks(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
 
 
 @pytest.fixture(scope="module")
-def disk(blocks: Site) -> str:
+def disk(blocks: Site, client: str) -> str:
+    return new_disk(blocks, client)
+
+
+def new_disk(blocks: Site, client: str) -> str:
     """The path of a new volume's disk on the client."""
     volume = create(blocks, "data")
-    name = prepare(blocks)
     cluster = load(blocks.file.read_bytes(), str(blocks.file))
-    words = [sys.executable, "-c", ATTACH, volume, name, str(cluster.internal_address(CLIENT))]
+    words = [sys.executable, "-c", ATTACH, volume, client, str(cluster.internal_address(CLIENT))]
     argv = [str(QUORATE), "lab", "run", "--file", str(blocks.file), "--", *words]
     answer = subprocess.run(argv, capture_output=True, text=True, timeout=180, check=True).stdout
+    assert "target_iqn" in answer
     return log_in(blocks, json.loads(answer))
 
 
@@ -89,14 +98,16 @@ def volume_service(site: Site) -> dict[str, str]:
     return dict(found)
 
 
-def prepare(site: Site) -> str:
+@pytest.fixture(scope="module")
+def client(blocks: Site) -> str:
     """Gives the client the settings of a compute node, and returns its name as an initiator."""
     put = "import sys; open(sys.argv[1], 'w').write(sys.argv[2])"
-    files = initiator.files(CLIENT, load(site.file.read_bytes(), str(site.file)))
+    files = initiator.files(CLIENT, load(blocks.file.read_bytes(), str(blocks.file)))
     for file in files:
-        site.on(CLIENT, "python3", "-c", put, file.path, "".join(map(str, file.content)))
-    site.on(CLIENT, "udevadm", "control", "--reload")
-    site.on(CLIENT, "systemctl", "restart", initiator.UNIT)
+        text = "".join(map(str, file.content)).replace("by Quorate", "by a test")  # `apply` would remove it
+        blocks.on(CLIENT, "python3", "-c", put, file.path, text)
+    blocks.on(CLIENT, "udevadm", "control", "--reload")
+    blocks.on(CLIENT, "systemctl", "restart", initiator.UNIT)
     return str(files[0].content[0]).partition("=")[2].strip()
 
 
@@ -130,28 +141,58 @@ def test_lvm_ignores_the_volume_of_a_server(blocks: Site, disk: str) -> None:
     blocks.on(CLIENT, "wipefs", "--all", device)
 
 
+@contextlib.contextmanager
+def writing(site: Site, disk: str) -> Iterator[None]:
+    """No write may fail or be lost. The disk must be new, because each run writes the same blocks."""
+    site.on(CLIENT, "truncate", "--size=0", LOG)
+    site.on(CLIENT, "systemd-run", "--unit=writer", "python3", "-c", WRITER, "write", disk, LOG)
+    try:
+        await_that(lambda: acknowledged(site) > 50, "writes are acknowledged")
+        yield
+        before = acknowledged(site)
+        await_that(lambda: acknowledged(site) > before + 50, "writes are acknowledged again")
+    finally:
+        site.on(CLIENT, "systemctl", "stop", "writer.service")
+    print("Measured:", result := json.loads(site.on(CLIENT, "python3", "-c", WRITER, "check", disk, LOG)))
+    assert result["errors"] == []
+    assert result["lost"] == []
+
+
+def assert_outlasts_a_power_cut(site: Site, disk: str) -> None:
+    with writing(site, disk):
+        active = site.json("status", status=None)["active"]["block-storage"]
+        site.quorate("lab", "power", "off", active)
+        await_that(
+            lambda: site.json("status", status=None)["active"]["block-storage"] not in (active, None),
+            "the volumes are active on the other node",
+            limit=600,
+        )
+    site.quorate("lab", "power", "on", active)
+    site.await_ready()
+    openstack(site, "volume", "delete", create(site, "after-the-failover"))
+
+
 def test_writes_wait_for_the_other_node_after_a_power_cut(blocks: Site, disk: str) -> None:
     name = blocks.on(CLIENT, "readlink", "-f", disk).strip().removeprefix("/dev/")
     limit = blocks.on(CLIENT, "cat", f"/sys/block/{name}/device/timeout")
     assert int(limit) == initiator.COMMAND_TIMEOUT
-    blocks.on(CLIENT, "systemd-run", "--unit=writer", "python3", "-c", WRITER, "write", disk, LOG)
-    await_that(lambda: acknowledged(blocks) > 50, "writes are acknowledged")
+    assert_outlasts_a_power_cut(blocks, disk)
 
-    active = blocks.json("status", status=None)["active"]["block-storage"]
-    blocks.quorate("lab", "power", "off", active)
-    await_that(
-        lambda: blocks.json("status", status=None)["active"]["block-storage"] not in (active, None),
-        "the volumes are active on the other node",
-        limit=600,
-    )
-    before = acknowledged(blocks)
-    await_that(lambda: acknowledged(blocks) > before + 50, "writes are acknowledged again")
-    blocks.on(CLIENT, "systemctl", "stop", "writer.service")
 
-    result = json.loads(blocks.on(CLIENT, "python3", "-c", WRITER, "check", disk, LOG))
-    print(f"power cut of {active}: {result}")
-    assert result["errors"] == []
-    assert result["lost"] == []
-    blocks.quorate("lab", "power", "on", active)
-    blocks.await_ready()
-    create(blocks, "after-the-failover")
+def test_an_upgrade_keeps_images_and_volumes_and_their_failover(blocks: Site, client: str, tmp_path: Path) -> None:
+    """Without an API client. A kernel node has one processor, and its APIs would fail their health checks."""
+    (given := tmp_path / "given").write_bytes(os.urandom(1 << 20))
+    image = stock_client(blocks, "image", "create", f"--file={given}", "older")["id"]
+    name_release(blocks, NEW)
+    assert "apt install mariadb-backup" in blocks.quorate("upgrade", "--dry-run", status=1).stderr
+    announced(blocks.quorate("upgrade", "--dry-run", "--no-backup"))
+    with writing(blocks, new_disk(blocks, client)):
+        assert not upgrade(blocks, "--no-backup")
+    assert not blocks.json("plan")
+
+    assert_outlasts_a_power_cut(blocks, new_disk(blocks, client))  # the new Cinder has saved this target
+    active = blocks.await_ready()["active"]
+    assert running(blocks, active["block-storage"], "cinder-volume") == NEW
+    assert running(blocks, active["image"], "glance-api") == NEW
+    openstack(blocks, "image", "save", f"--file={tmp_path / 'saved'}", image)
+    assert (tmp_path / "saved").read_bytes() == given.read_bytes()
