@@ -3,7 +3,6 @@
 $QUORATE_TEST_RELEASED names the cluster file of a running reference cloud with 2025.1.
 """
 
-import contextlib
 import json
 import re
 import time
@@ -17,15 +16,13 @@ from . import test_evacuation
 from .conftest import Site, await_that, make_ready
 from .older_backup import restore_into_newer_cloud
 from .releasing import NEW, OLD, name_release, running, upgrade
-from .silence import pinged
 from .test_changes import announced, under_load
-from .test_evacuation import Guest
 from .test_kernel_cloud import _written
 from .test_rotation import migrate
 from .test_takeover import key_manager, released_cloud  # noqa: F401
 from .test_three_machines import balancer
 from .test_total_loss import openstack
-from .test_upgrade import assert_no_write_is_lost
+from .test_upgrade import undisturbed_server
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(5400)]
 
@@ -49,16 +46,6 @@ while os.path.exists(f"/proc/{sys.argv[1]}"):
 @pytest.fixture
 def cloud(request) -> Site:
     return request.getfixturevalue("released_cloud")
-
-
-@contextlib.contextmanager
-def undisturbed_server(cloud: Site):
-    guest = Guest(cloud)
-    process = cloud.on(guest.host, "pgrep", "-f", f"[-]uuid {guest.id}")
-    with pinged(cloud, guest.address, 10):
-        yield
-    assert cloud.on(guest.host, "pgrep", "-f", f"[-]uuid {guest.id}") == process
-    assert_no_write_is_lost(guest)
 
 
 def releases(cloud: Site, units, hosts=CONTROLLERS) -> set[str]:

@@ -12,11 +12,14 @@ from quorate.services import load_balancer
 from quorate.services.compute import hypervisor
 
 from .conftest import EXAMPLES, Site, await_that, lab
+from .releasing import NEW, name_release, running, upgrade
 from .silence import answering
 from .test_ceph_cloud import changed, first
+from .test_changes import under_load
 from .test_evacuation import Guest
 from .test_kernel_cloud import _written
 from .test_total_loss import openstack
+from .test_upgrade import undisturbed_server
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 NODES = ("node1", "node2", "node3")
@@ -139,3 +142,16 @@ def test_a_controller_gives_up_its_servers_and_gets_them_again(three):
     guest = Guest(three)
     assert guest.host == idle
     guest.assert_writes_again()
+
+
+def test_the_next_release_stops_no_server_on_a_controller(three):
+    name_release(three, NEW)
+    with undisturbed_server(three), balancer(three) as (_, address), under_load(three):
+        assert not upgrade(three)
+        assert _written(three, address)
+    units = ("nova-api", "nova-compute", "neutron-api", "neutron-ovn-metadata-agent")
+    assert {running(three, node, unit) for node in NODES for unit in units} == {NEW}
+    assert not three.json("plan")
+    guest = Guest(three)
+    openstack(three, "server", "migrate", "--live-migration", "--wait", "first")
+    guest.assert_has_left()

@@ -1,5 +1,6 @@
 """`maintain` and `upgrade` of the reference cloud under load. The upgrade is killed twice, and fails once."""
 
+import contextlib
 import json
 
 import pytest
@@ -25,6 +26,16 @@ def assert_no_write_is_lost(guest: Guest) -> None:
     assert status["written"] > guest.written
     blocks = {*map(int, _get(guest.cloud, f"{guest.address}{BLOCKS}").split())}
     assert blocks >= {*range(guest.written, status["written"] + 1)}
+
+
+@contextlib.contextmanager
+def undisturbed_server(cloud: Site):
+    guest = Guest(cloud)
+    process = cloud.on(guest.host, "pgrep", "-f", f"[-]uuid {guest.id}")
+    with pinged(cloud, guest.address, 10):
+        yield
+    assert cloud.on(guest.host, "pgrep", "-f", f"[-]uuid {guest.id}") == process
+    assert_no_write_is_lost(guest)
 
 
 @pytest.mark.parametrize("_trial", range(5))
