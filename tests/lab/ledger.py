@@ -1,6 +1,7 @@
 """The last pass of each lab test, in ledger.tsv. docs/support.md shows only the tests that have one."""
 
 import fnmatch
+import functools
 import re
 import subprocess
 import sys
@@ -48,31 +49,44 @@ def collected(marks):
     return re.findall(r"^tests/lab/(\w+\.py::.*)", subprocess.check_output(argv, cwd=ROOT, text=True), re.MULTILINE)
 
 
-def unmatched(cell, tests):
-    """The names in a cell of docs/support.md that fit none of these tests. `NAME[PARAMETER]` selects a variant."""
+@functools.cache
+def tiers():
+    return {"CI": collected("not long"), "long": collected("long")}
+
+
+def named(cell, tests):
+    """The tests that fit each name in a cell of docs/support.md. `NAME[PARAMETER]` selects a variant."""
     return [
-        part
+        fnmatch.filter(tests, f"{file}.py::*{part.replace('[', '*[[]')}*")
         for file, *parts in (re.findall("`(.+?)`", each) for each in cell.split(";"))
         for part in parts or ["(no test)"]
-        if not fnmatch.filter(tests, f"{file}.py::*{part.replace('[', '*[[]')}*")
     ]
 
 
-def support(text, passes):
-    """The page, with each row pending until all its tests have a pass."""
+def support(text, passes, tests):
+    """The page, with each row pending until all variants of its tests have a pass. `tests` is by tier."""
 
     def row(found):
         tier, cell = found.groups()
-        return f"| pending | <!-- {tier}: {cell} --> |" if unmatched(cell, passes) else f"| {tier} | {cell} |"
+        has_passed = all(each and {*each}.issubset(passes) for each in named(cell, tests[tier]))
+        return f"| {tier} | {cell} |" if has_passed else f"| pending | <!-- {tier}: {cell} --> |"
 
     return ROW.sub(row, text)
 
 
 def publish(passes):
     write(passes)
-    SUPPORT.write_text(support(SUPPORT.read_text(), passes))
+    SUPPORT.write_text(support(SUPPORT.read_text(), passes, tiers()))
+
+
+def add(result):
+    """Only a first pass can change the page, and the list of all tests takes seconds."""
+    if result.keys() <= (passes := read()).keys():
+        write(passes | result)
+    else:
+        publish(passes | result)
 
 
 if __name__ == "__main__":
-    existing = collected("")
+    existing = {test for own in tiers().values() for test in own}
     publish({test: each for test, each in read().items() if test in existing})

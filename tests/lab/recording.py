@@ -65,5 +65,5 @@ class Recording:
             ledger.write(ledger.read(FAILURES) | result, FAILURES)
             report.sections += [("journals", str(folder)) for folder in self.after_failure(item)]
         elif report.passed and report.when == "call":
-            ledger.publish(ledger.read() | result)
+            ledger.add(result)
         return report

@@ -12,6 +12,7 @@ PASSES = {
     "b.py::current": Pass("c3", "2027-03", 60, 100),
 }
 TESTS = [*PASSES, "c.py::never"]
+TIERS = {"long": [*TESTS, "a.py::old[galera]"]}
 
 
 def chosen(seconds=math.inf, commit="c3", **failures):
@@ -40,10 +41,16 @@ def test_the_ledger_is_read_as_written(tmp_path):
 
 def test_a_feature_is_pending_until_all_its_tests_have_passed():
     row = "| | a feature | long | `a` `old[drbd]`; `c` `never` |\n"
-    pending = ledger.support(row, PASSES)
+    pending = ledger.support(row, PASSES, TIERS)
     assert "| pending | <!--" in pending
-    assert ledger.support(pending, ["a.py::old[galera]", "c.py::never"]) == pending
-    assert ledger.support(pending, TESTS) == row
+    assert ledger.support(pending, ["a.py::old[galera]", "c.py::never"], TIERS) == pending
+    assert ledger.support(pending, TESTS, TIERS) == row
+
+
+def test_a_feature_is_pending_until_all_variants_have_passed():
+    row = "| | a feature | long | `a` `old` |\n"
+    assert "| pending |" in ledger.support(row, PASSES, TIERS)
+    assert ledger.support(row, TIERS["long"], TIERS) == row
 
 
 def test_times_are_added_up():

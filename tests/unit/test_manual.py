@@ -18,16 +18,16 @@ ONLY_CALLERS |= {"oslo_settings", "pool_filter"}
 
 
 def test_each_supported_feature_names_tests_that_run():
-    tests = {"CI": ledger.collected("not long"), "long": ledger.collected("long")}
+    tests = ledger.tiers()
     rows = ledger.ROW.findall(ledger.SUPPORT.read_text())
     assert len(rows) > 30
-    assert [(tier, cell) for tier, cell in rows if ledger.unmatched(cell, tests[tier])] == []
+    assert [(tier, cell) for tier, cell in rows if not all(ledger.named(cell, tests[tier]))] == []
     assert ledger.read().keys() <= {*tests["CI"], *tests["long"]}, UPDATE
 
 
 def test_no_feature_names_a_test_without_a_pass():
     text = ledger.SUPPORT.read_text()
-    assert text == ledger.support(text, ledger.read()), UPDATE
+    assert text == ledger.support(text, ledger.read(), ledger.tiers()), UPDATE
 
 
 def test_each_patch_of_openstack_is_listed():
