@@ -43,6 +43,7 @@ class Cloud:
         self.resources = {each.id: each for each in design.resources if each.id.startswith(tuple(design.releases))}
         self.running, self.bans, self.ran = {}, set(), []
         self.broken, self.unreachable, self.changes_left = "", "", -1
+        self.haproxy = "healthy"
         self.backends = {(host, each.unit): own for each in managed(design) for host, own in each.backends.items()}
         for host, resource in itertools.product(self.names, self.resources):
             if host == self.names[0] or "clone-max" not in self.resources[resource].meta:
@@ -119,6 +120,8 @@ class Controller:
     async def python(self, *_):
         """HAProxy's healthy servers. The new release of `unreachable` runs, but fails its checks."""
         cloud = self.cloud
+        if cloud.haproxy != "healthy":
+            return None
         return [
             server
             for (host, unit), (release, _) in cloud.running.items()
@@ -152,6 +155,10 @@ class Controller:
             case ("rm", "-f", "--", *paths):
                 for path in paths:
                     cloud.files.pop((self.name, path), None)
+            case ("systemctl", "is-active", "--quiet", "haproxy.service") if cloud.haproxy == "stopped":
+                return Result(3, "", "", 0.0)
+            case ("test", "-S", _) if cloud.haproxy == "without a socket":
+                return Result(1, "", "", 0.0)
             case _:
                 return Result(0, self.answer(argv), "", 0.0)
         cloud.changed()

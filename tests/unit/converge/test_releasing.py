@@ -246,6 +246,17 @@ def test_the_last_server_that_haproxy_reaches_is_not_restarted(cloud):
     assert cloud.releases() == {OLD}
 
 
+@pytest.mark.parametrize("state", ["stopped", "without a socket"])
+def test_nothing_is_restarted_while_haproxy_runs_but_does_not_answer(cloud, state):
+    cloud.haproxy = "overloaded"
+    with pytest.raises(QuorateError, match="no HAProxy answers"):
+        upgrade()
+    assert cloud.releases() == {OLD}
+    cloud.haproxy = state
+    upgrade()
+    assert cloud.releases() == {NEW}
+
+
 def test_data_is_not_migrated_while_a_compute_node_is_old(cloud):
     cloud.compute_nodes.apply.return_value = OfComputeNodes(failures={"cmp2": Refused("it is off")})
     with pytest.raises(QuorateError, match="cmp2"):

@@ -42,7 +42,7 @@ class Restart:
         """Changes all bans at once. Otherwise Pacemaker would complete the first action before it begins the others.
 
         Raises:
-            Refused: HAProxy has no other server for one of them.
+            Refused: HAProxy has no other server for one of them, or doesn't answer.
         """
         await self._await_others()
         host = await self.hosts.host(self.instances[0][0])
@@ -72,17 +72,28 @@ class Restart:
             for servers in zip(*each.backends.values(), strict=False)
         ]
         async for _ in Patience(CHECKED_WITHIN):
-            healthy = {server for found in await self._in_use() for server in found or ()}
+            answers = [found for found in await self._in_use() if found is not None]
+            healthy = {server for found in answers for server in found}
             last = [(name, each) for name, each, servers in backends if (own := servers & healthy) and own <= stopping]
-            if not last:
+            if not last and (answers or not await self._expects_answer()):
                 return
-        name, each = last[0]
+        name, each = (last or self.instances)[0]
+        why = "its other instances fail HAProxy's health checks" if last else f"no HAProxy answers at {front.SOCKET}"
         raise Refused(
-            f"{each.primitive} wasn't restarted: its other instances fail HAProxy's health checks",
+            f"{each.primitive} wasn't restarted: {why}",
             where=name,
-            means="A restart would be an outage.",
+            means="A restart would be an outage." if last else "The health of the other instances is unknown.",
             todo=f"`journalctl -u {front.UNIT}` shows the reason. Correct it, and repeat the command.",
         )
+
+    async def _expects_answer(self) -> bool:
+        """A stopped HAProxy has no clients to interrupt. One from an older Quorate has no socket until its reload."""
+        questions = (("systemctl", "is-active", "--quiet", front.UNIT), ("test", "-S", front.SOCKET))
+        for name in self.instances[0][1].balancers:
+            host = await self.hosts.host(name)
+            if not any([(await host.run(*each, check=False)).status for each in questions]):
+                return True
+        return False
 
     async def _announce(self) -> None:
         """Only after the servers have begun to fail their checks. The next check would revert it otherwise."""
