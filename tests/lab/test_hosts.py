@@ -1,4 +1,4 @@
-"""The access to hosts, and the installation of packages."""
+"""The hosts of a new cluster: their fence devices, the access to them, and the installation of packages."""
 
 import re
 import subprocess
@@ -34,6 +34,13 @@ def install(site: Site, name: str) -> None:
     """A package with a unit of this name. Its script starts `eager`."""
     site.on("ctl3", "sh", "-c", PACKAGE, name, UNIT, CONTROL.format(name), POSTINST)
     subprocess.run(site.python("-c", INSTALL, site.file, name), timeout=300, check=True)
+
+
+def test_each_node_of_a_new_cluster_can_fence_all_others(galera: Site) -> None:
+    """This runs first, because any change of a constraint makes the fencer read its devices again."""
+    for node in (nodes := {"ctl1", "ctl2", "ctl3"}):
+        listed = galera.on(node, "stonith_admin", "--list-registered")
+        assert {*re.findall(r"^fence-(\w+)", listed, re.MULTILINE)} == nodes - {node}
 
 
 def test_an_installation_blocks_the_start_of_its_own_units_only(galera: Site) -> None:

@@ -94,12 +94,16 @@ def configuration(design: Design) -> Element:
     )
 
 
-def initial(design: Design, pacemaker: Iterable[str] = ()) -> Element:
+def initial(design: Design, pacemaker: Iterable[str] = (), nodes: Mapping[str, int] | None = None) -> Element:
     """The CIB for a cluster without one. Its epoch is higher than that of a node that starts with an empty CIB.
 
-    `pacemaker` has the package versions of all nodes, if they are known.
+    `pacemaker` has the package versions of all nodes, if they are known. `nodes` has their IDs in Corosync.
+
+    Pacemaker would add the nodes by itself, but too late. The fencer of 3.0.0 ignores all devices if it starts without
+    its own node, until a resource or a constraint changes. Only a started device could then fence (see `precedence`).
     """
-    sections = [_xml("configuration", {}, [_xml("nodes", {})]), _xml("status", {})]
+    entries = [_xml("node", {"id": str(nodeid), "uname": name}) for name, nodeid in (nodes or {}).items()]
+    sections = [_xml("configuration", {}, [_xml("nodes", {}, entries)]), _xml("status", {})]
     is_new = min(map(_numbers, pacemaker), default=()) >= PACEMAKER_3
     version = {"validate-with": SCHEMA_3 if is_new else SCHEMA, "admin_epoch": "0", "epoch": "1", "num_updates": "0"}
     return merge(_xml("cib", version, sections), design)

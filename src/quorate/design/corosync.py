@@ -28,7 +28,7 @@ import itertools
 import math
 import re
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import timedelta
 
 from quorate.cluster.model import Cluster, Use
@@ -101,14 +101,19 @@ def known_ids(files: Mapping[str, Mapping[str, str]]) -> dict[str, int]:
     return found
 
 
-def keep_ids(conf: str, known: Mapping[str, int]) -> str:
-    """The design's file with the known IDs, in their order. Other nodes get numbers above them."""
+def node_ids(names: Iterable[str], known: Mapping[str, int]) -> dict[str, int]:
+    """By name, the known ID, or else a number above all known ones."""
     free = itertools.count(max(known.values(), default=0) + 1)
-    entries: dict[int, str] = {}
-    for entry in ENTRY.finditer(conf):
-        nodeid = known[entry["name"]] if entry["name"] in known else next(free)
-        entries[nodeid] = f"{entry['before']}{nodeid}{entry['after']}"
-    ordered = (entries[nodeid] for nodeid in sorted(entries))
+    return {name: known[name] if name in known else next(free) for name in names}
+
+
+def keep_ids(conf: str, known: Mapping[str, int]) -> str:
+    """The design's file with the `node_ids`, in their order."""
+    entries = {entry["name"]: entry for entry in ENTRY.finditer(conf)}
+    ids = node_ids(entries, known)
+    ordered = (
+        f"{entries[name]['before']}{ids[name]}{entries[name]['after']}" for name in sorted(ids, key=ids.__getitem__)
+    )
     return ENTRY.sub(lambda _: next(ordered), conf)
 
 

@@ -9,7 +9,8 @@ lengthens the outage: the stop of a broker or an API, or the start of a fence de
 - **The API address** stops when those services have started elsewhere. Its stop waits for running requests, and they
   wait for these services. The programs that run on all nodes stop when the address has started elsewhere. A
   public address moves before the internal one: requests at it need other services.
-- **Fence devices of a lost node** start last. A device can fence before it is started.
+- **Fence devices of a lost node** start last, so after its fencing. A device must therefore fence without being
+  started. It does if the fencer has read it from the CIB (`cib.initial`).
 """
 
 from collections.abc import Iterable, Iterator

@@ -10,7 +10,7 @@ from lxml import etree
 from tests.programs import need
 
 from quorate.cluster.model import Cluster
-from quorate.design import Design, cib, work_out
+from quorate.design import Design, cib, corosync, work_out
 
 SCHEMAS = Path("/usr/share/pacemaker")
 
@@ -116,6 +116,14 @@ def test_a_new_cluster_has_the_newest_schema_of_its_nodes(
     design: Design, packages: tuple[str, ...], schema: str
 ) -> None:
     assert cib.initial(design, packages).get("validate-with") == schema
+
+
+@pytest.mark.parametrize("known", [{}, {"ctl3": 1, "ctl1": 4, "removed": 7}])
+def test_a_new_cluster_has_its_nodes_with_the_ids_of_corosync(cluster: Cluster, design: Design, known: dict) -> None:
+    written = re.findall(r"name: (\S+)\s+nodeid: (\d+)", corosync.keep_ids(corosync.conf(cluster), known))
+    nodes = find(cib.initial(design, nodes=corosync.node_ids(design.hosts, known)), "configuration/nodes")
+    assert {each.get("uname"): each.get("id") for each in nodes} == dict(written)
+    assert len(nodes) == 3
 
 
 def test_crm_verify_reports_nothing(design: Design, tmp_path: Path) -> None:

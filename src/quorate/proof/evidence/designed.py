@@ -15,11 +15,7 @@ DRBD = "/etc/drbd.d/"
 
 def documents(design: Design, cluster: Cluster) -> Documents:
     """All documents of the design. Facts that only running hosts have, such as clocks, are left out."""
-    document = cib.initial(design)
-    nodes = document.find("configuration/nodes")
-    assert nodes is not None, "cib.first makes it"
-    for nodeid, name in enumerate(cluster.nodes, start=1):
-        etree.SubElement(nodes, "node", {"id": str(nodeid), "uname": name})
+    document = cib.initial(design, nodes=corosync.node_ids(cluster.nodes, {}))
     replicated = {
         file.path: _text(file)
         for host in design.hosts.values()

@@ -50,9 +50,9 @@ class WriteInitialConfiguration(ClusterStep):
     title: ClassVar[str] = "write the cluster's initial configuration"
 
     def requests(self) -> Mapping[str, Request]:
-        """The file with the CIB, Pacemaker's version, and whether it runs."""
+        """The file with the CIB, Pacemaker's version, whether it runs, and the nodes' IDs."""
         needed = Request(files=frozenset({CIB_FILE}), packages=frozenset({PACKAGE}), units=frozenset(DAEMONS))
-        return dict.fromkeys(self.design.hosts, needed)
+        return dict.fromkeys(self.design.hosts, needed | Request(cluster=frozenset({"links"})))
 
     def differs(self, view: View) -> str | None:
         """Due if no node has a CIB, and Pacemaker runs on none."""
@@ -62,7 +62,9 @@ class WriteInitialConfiguration(ClusterStep):
     async def do(self, hosts: Hosts, view: View, say: Say) -> None:
         """Writes the same CIB to all nodes."""
         versions = [view[name].packages.get(PACKAGE, "") for name in self.design.hosts]
-        content = etree.tostring(cib.initial(staging.staged(self.design, view), versions))
+        known = corosync.known_ids({host: state.corosync_nodes for host, state in view.items()})
+        nodes = corosync.node_ids(self.design.hosts, known)
+        content = etree.tostring(cib.initial(staging.staged(self.design, view), versions, nodes))
         for name in self.design.hosts:
             await (await hosts.host(name)).put(CIB_FILE, content, mode=0o600, owner="hacluster", group="haclient")
 
