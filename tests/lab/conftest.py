@@ -74,8 +74,8 @@ def pytest_configure(config: pytest.Config) -> None:
 def _after_failure(item: pytest.Function) -> list[Path]:
     sites = {*_UP, *(each for each in (item.funcargs or {}).values() if isinstance(each, Site))}
     folders = [keep_journals(each) for each in sites]
-    if os.environ.get("QUORATE_TEST_SAVED") and "reference" in item.fixturenames:  # the next test gets the saved one
-        remove_labs()
+    if os.environ.get("QUORATE_TEST_SAVED") and {"reference", "galera", "openstack"} & {*item.fixturenames}:
+        remove_labs()  # otherwise each later test would wait ten minutes for a node that this one has left off
     return folders
 
 
