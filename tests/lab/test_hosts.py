@@ -36,11 +36,17 @@ def install(site: Site, name: str) -> None:
     subprocess.run(site.python("-c", INSTALL, site.file, name), timeout=300, check=True)
 
 
+def can_fence_each_other(site: Site) -> bool:
+    def targets(node: str) -> set[str]:
+        return {*re.findall(r"^fence-(\w+)", site.on(node, "stonith_admin", "--list-registered"), re.MULTILINE)}
+
+    nodes = {"ctl1", "ctl2", "ctl3"}
+    return all(targets(node) == nodes - {node} for node in nodes)
+
+
 def test_each_node_of_a_new_cluster_can_fence_all_others(galera: Site) -> None:
     """This runs first, because any change of a constraint makes the fencer read its devices again."""
-    for node in (nodes := {"ctl1", "ctl2", "ctl3"}):
-        listed = galera.on(node, "stonith_admin", "--list-registered")
-        assert {*re.findall(r"^fence-(\w+)", listed, re.MULTILINE)} == nodes - {node}
+    assert can_fence_each_other(galera)
 
 
 def test_an_installation_blocks_the_start_of_its_own_units_only(galera: Site) -> None:

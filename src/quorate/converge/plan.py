@@ -48,6 +48,7 @@ from quorate.steps.pacemaker.cluster import (
     WriteInitialConfiguration,
 )
 from quorate.steps.pacemaker.fence_devices import CheckFenceDevices
+from quorate.steps.pacemaker.fencer import RegisterFenceDevices
 from quorate.steps.removal import departed, departed_compute_nodes, leftovers
 from quorate.steps.step import Phase, Planned, Step, View
 from quorate.steps.storage.ceph_access import ceph_steps
@@ -86,6 +87,7 @@ def steps(design: Design, secret: Callable[[str], bytes]) -> tuple[Step, ...]:
         *to_galera.steps(design, of_hosts),
         *(moving.Prepare(volume, names) for volume in design.volumes),
         Configure(design),
+        RegisterFenceDevices(design),
         *moving.after_configuration(design, secret),
         *(
             RetryVolume(host, volume.name, resource.id)

@@ -14,7 +14,7 @@ Request, each key optional:
     listeners: ADDRESS:PORT of IPv4, to find out whether a TCP socket listens there
     volume_group: an LVM volume group. The answer also has all physical volumes of the host
     pending: the folder with marks of changes that a daemon hasn't loaded yet
-    cluster: outputs of the cluster's commands: "crm_mon", "cib", "quorum", "links"
+    cluster: outputs of the cluster's commands: "crm_mon", "cib", "quorum", "links", "fencer"
     schemas: databases with their accounts, which have the same names. Only on the node with the SQL server's socket
     catalogue: the name of Identity's database, for registered services, endpoints and accounts
     cells: names of databases of Nova's API, for its cells
@@ -75,6 +75,7 @@ COMMANDS = {
     "cib": ["cibadmin", "--query"],
     "quorum": ["corosync-quorumtool", "-s"],
     "links": ["corosync-cfgtool", "-n"],
+    "fencer": ["stonith_admin", "--list-registered"],
 }
 UNIT_PROPERTIES = [
     *("Id", "LoadState", "UnitFileState", "ActiveState", "NeedDaemonReload"),

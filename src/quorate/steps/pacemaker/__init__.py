@@ -4,6 +4,7 @@ cluster    Corosync, Pacemaker and the CIB
 corosync_key  a new key for the running Corosync
 agents     new resource agents for running resources, without a stop
 fence_devices  tests new and changed BMCs and outlets
+fencer     makes Pacemaker's fencer read devices that it has overlooked
 staging    services that enter the cluster's configuration after their first migration
 managed    units that Pacemaker runs, and whether they have read their files
 restarts   their restarts
