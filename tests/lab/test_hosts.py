@@ -4,7 +4,9 @@ import re
 import subprocess
 from pathlib import Path
 
-from .conftest import Site
+from quorate.steps.pacemaker import fencer
+
+from .conftest import Site, await_that
 
 UNIT = "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
 CONTROL = "Package: {}\nVersion: 1\nArchitecture: all\nMaintainer: nobody <nobody@invalid>\nDescription: eager\n"
@@ -47,6 +49,17 @@ def can_fence_each_other(site: Site) -> bool:
 def test_each_node_of_a_new_cluster_can_fence_all_others(galera: Site) -> None:
     """This runs first, because any change of a constraint makes the fencer read its devices again."""
     assert can_fence_each_other(galera)
+
+
+def test_apply_registers_a_device_that_the_fencers_have_lost(galera: Site) -> None:
+    """Pacemaker 3.0.0 takes the deletion of an operation for that of its device."""
+    operation, place = '<op id="extra" name="stop" interval="0s"/>', "//primitive[@id='fence-ctl3']/operations"
+    galera.on("ctl1", "cibadmin", "--create", f"--xpath={place}", f"--xml-text={operation}")
+    galera.on("ctl1", "cibadmin", "--delete", f"--xml-text={operation}")
+    await_that(lambda: not can_fence_each_other(galera), "a fencer has lost the device", 20)
+    assert " lacks fence-ctl3" in str(galera.json("apply")["steps"])
+    assert can_fence_each_other(galera)
+    assert fencer.CONSTRAINT not in galera.on("ctl1", "cibadmin", "--query")
 
 
 def test_an_installation_blocks_the_start_of_its_own_units_only(galera: Site) -> None:

@@ -14,14 +14,12 @@ import pytest
 
 from quorate.drill.server.first import HOST
 from quorate.lab import Lab
-from quorate.steps.pacemaker import fencer
 
-from .conftest import EXAMPLES, GALERA, QUORATE, Site, lab, make_ready
+from .conftest import EXAMPLES, QUORATE, Site, lab, make_ready
 from .silence import answering, pinged
 from .test_ceph_cloud import first
 from .test_changes import announced, under_load
 from .test_evacuation import Guest
-from .test_hosts import can_fence_each_other
 from .test_total_loss import openstack
 from .test_upgrade import assert_no_write_is_lost
 from .writing import create_table, rows, writing
@@ -100,19 +98,6 @@ def test_a_galera_cluster_and_its_backups_are_taken_over(tmp_path: Path) -> None
         site.quorate("apply")
         site.quorate("restore", "--at", "latest", "--yes")
         assert site.sql("ctl2", "SELECT n FROM kept.row").split() == ["1", "2"]
-
-
-def test_its_fencers_get_all_devices(tmp_path: Path) -> None:
-    """This cluster needs no change of its CIB, which would have the same effect."""
-    old, example = release(WITH_CEPH, tmp_path), tmp_path / "example.yaml"
-    example.write_text(GALERA)
-    for site in lab(tmp_path / "galera.yaml", example, "--nodes", "containers"):
-        subprocess.run([QUORATE, "apply", "--file", site.file], env=old, check=True)
-        assert not can_fence_each_other(site)
-        assert " lacks fence-" in str(site.json("apply")["steps"])
-        assert can_fence_each_other(site)
-        assert fencer.CONSTRAINT not in site.on("ctl1", "cibadmin", "--query")
-        assert not site.json("plan")
 
 
 @pytest.fixture

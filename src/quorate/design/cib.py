@@ -99,8 +99,8 @@ def initial(design: Design, pacemaker: Iterable[str] = (), nodes: Mapping[str, i
 
     `pacemaker` has the package versions of all nodes, if they are known. `nodes` has their IDs in Corosync.
 
-    Pacemaker would add the nodes by itself, but too late. The fencer of 3.0.0 ignores all devices if it starts without
-    its own node, until a resource or a constraint changes. Only a started device could then fence (see `precedence`).
+    Pacemaker would add the nodes by itself, but often after its fencer has read the CIB. Without its own node there,
+    the fencer of 3.0.0 ignores each device that isn't started (`steps.pacemaker.fencer`).
     """
     entries = [_xml("node", {"id": str(nodeid), "uname": name}) for name, nodeid in (nodes or {}).items()]
     sections = [_xml("configuration", {}, [_xml("nodes", {}, entries)]), _xml("status", {})]

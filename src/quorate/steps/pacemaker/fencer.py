@@ -1,7 +1,12 @@
 """Makes Pacemaker's fencer read the devices that it has overlooked.
 
-The fencer of 3.0.0 knows only the started devices if it began without its own node in the CIB (`cib.initial`). That is
-the case in clusters of earlier versions of Quorate. It reads all devices again when a constraint changes.
+Such a device can fence only where it is started, and its start may wait for that fencing (`design.precedence`).
+Pacemaker 3.0.0 overlooks devices in two cases:
+
+- The fencer began without its own node in the CIB. Earlier versions of Quorate left that to chance (`cib.initial`).
+- An operation was deleted from the device's resource.
+
+The fencer reads all devices again when a constraint changes.
 """
 
 from collections.abc import Iterator, Mapping
