@@ -55,6 +55,21 @@ def test_nova_repeats_a_request_after_a_503_of_neutron_and_haproxy_logs_it(refer
         assert int(ports.result()) == 1
 
 
+def test_no_api_is_restarted_without_an_answer_of_haproxy(reference: Site) -> None:
+    def processes() -> list[str]:
+        return [reference.on(node, "systemctl", "show", "--property=MainPID", "placement-api") for node in CONTROLLERS]
+
+    before, bind = processes(), "import socket, sys; socket.socket(socket.AF_UNIX).bind(sys.argv[1])"
+    with contextlib.ExitStack() as undo:
+        for node in CONTROLLERS:
+            reference.on(node, "mv", front.SOCKET, away := f"{front.SOCKET}.away")
+            undo.callback(reference.on, node, "mv", away, front.SOCKET)
+            reference.on(node, "python3", "-c", bind, front.SOCKET)
+        assert "no HAProxy answers" in reference.quorate("restart", "placement", "--yes", status=1).stderr
+    assert processes() == before
+    reference.await_ready(but="A failed action")
+
+
 def test_servers_get_no_loopback_address_as_their_resolver(reference: Site) -> None:
     local, upstream = "/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"
     with contextlib.ExitStack() as undo:
