@@ -53,8 +53,9 @@ def test_each_node_of_a_new_cluster_can_fence_all_others(galera: Site) -> None:
 
 def test_apply_registers_a_device_that_the_fencers_have_lost(galera: Site) -> None:
     """Pacemaker 3.0.0 takes the deletion of an operation for that of its device."""
-    operation, place = '<op id="extra" name="stop" interval="0s"/>', "//primitive[@id='fence-ctl3']/operations"
-    galera.on("ctl1", "cibadmin", "--create", f"--xpath={place}", f"--xml-text={operation}")
+    operation = '<op id="extra" name="stop" interval="0s"/>'
+    device = f'<primitive id="fence-ctl3"><operations>{operation}</operations></primitive>'
+    galera.on("ctl1", "cibadmin", "--modify", "--scope=resources", f"--xml-text={device}")
     galera.on("ctl1", "cibadmin", "--delete", f"--xml-text={operation}")
     await_that(lambda: not can_fence_each_other(galera), "a fencer has lost the device", 20)
     assert " lacks fence-ctl3" in str(galera.json("apply")["steps"])

@@ -207,7 +207,7 @@ def test_one_inspection_has_the_facts_for_all_steps() -> None:
     assert {file.path for file in DESIGN.hosts["ctl1"].files} <= ctl1.files
     assert {unit.name for unit in DESIGN.hosts["ctl1"].units} <= ctl1.units
     assert ctl1.devices == {DATA}
-    assert ctl1.cluster == {"crm_mon", "cib", "links"}
+    assert ctl1.cluster == {"crm_mon", "cib", "links", "fencer"}
     assert ctl1.addresses == {"10.20.0.11", "10.22.0.11"}
     assert found["ctl3"].devices == frozenset()
     assert ctl1.as_json()["volume_group"] == "quorate"
