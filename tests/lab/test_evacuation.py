@@ -161,7 +161,9 @@ def test_status_names_the_servers_that_wait_and_they_do(cloud: Site) -> None:
     try:
         openstack(cloud, "server", "stop", "off")
         reasons = {ids["a"]: "no room", ids["b"]: "no room", ids["out"]: "opted out"}
-        await_that(lambda: protection(cloud) == {"running": 4, "unprotected": reasons, "racks": {}}, "the survey")
+        counted = {"running": 4, "unprotected": reasons, "racks": {}}
+        # Beside five emulated servers, a survey takes 20 s. The pause after it is ten times as long.
+        await_that(lambda: protection(cloud) == counted, "the survey", 600)
         assert "1 of 4 running servers" in str(cloud.json("check", status=None)["findings"])
         guest = Guest(cloud)
         guest.machines.power_off(guest.host)
