@@ -13,6 +13,7 @@ Each BMC is a process, because the sessions of pyghmi share state in their class
 """
 
 import enum
+import errno
 import json
 import sys
 import threading
@@ -175,6 +176,17 @@ def _password(spec: BmcSpec) -> str:
     return spec.password_file.read_text().strip()
 
 
+def keep_listening(bmc: Bmc) -> None:
+    """Never returns. pyghmi sends packets to its own address, which fails while the lab has removed that."""
+    while True:
+        try:
+            bmc.listen()
+        except OSError as error:
+            if error.errno != errno.ENETUNREACH:
+                raise
+            time.sleep(0.1)
+
+
 def serve(lab: Lab, name: str) -> None:
     """Answers at the addresses of a machine's BMC and outlets. Never returns."""
     spec, files = lab.spec.machine(name), lab.outlet_files(name)
@@ -183,7 +195,7 @@ def serve(lab: Lab, name: str) -> None:
         server = Redfish(outlet, Outlet(power, file, files), {outlet.user: _password(outlet)}.get, lambda: 0)
         threading.Thread(target=server.serve_forever, daemon=True).start()
     if isinstance(power, MachineBmc):
-        power.listen()
+        keep_listening(power)
     else:
         passwords = Passwords(power, spec.bmc.user, _password(spec.bmc))
         Redfish(spec.bmc, power, passwords.get, lambda: lab.spec.bmc_seconds).serve_forever()
