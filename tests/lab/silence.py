@@ -15,12 +15,21 @@ from .test_kernel_cloud import _get
 
 @contextlib.contextmanager
 def answering(site, address, limit):
-    """HTTP, five times a second. Each request has its own thread, so a lost packet doesn't extend the silence."""
+    """HTTP, five times a second, but only once a second while a request is open.
+
+    Each request has its own thread, so a lost packet doesn't extend the silence. At the full rate, requests would pile
+    up in an emulated server and cause a silence of their own.
+    """
     ended = threading.Event()
 
     def ask():
+        pending, asked = [], 0.0
         while not ended.wait(0.2):
-            threading.Thread(target=lambda: _get(site, address) and times.append(time.time())).start()
+            pending = [each for each in pending if each.is_alive()]
+            if not pending or time.monotonic() - asked >= 1:
+                pending.append(threading.Thread(target=lambda: _get(site, address) and times.append(time.time())))
+                pending[-1].start()
+                asked = time.monotonic()
 
     with _answers(f"{address}, HTTP", limit) as times:
         threading.Thread(target=ask).start()

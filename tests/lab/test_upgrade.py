@@ -42,10 +42,12 @@ def undisturbed_server(cloud: Site):
 def test_maintain_frees_a_compute_node(reference: Site, _trial: int) -> None:
     reference.await_ready(but="A failed action")
     guest = Guest(reference)
-    with pinged(reference, guest.address, 2), answering(reference, guest.address, 10):
-        reference.quorate("maintain", guest.host, "--yes")
-    assert guest.id in reference.on(guest.other, "virsh", "list", "--uuid")
-    reference.quorate("maintain", guest.host, "--end")
+    try:
+        with pinged(reference, guest.address, 2), answering(reference, guest.address, 10):
+            reference.quorate("maintain", guest.host, "--yes")
+        assert guest.id in reference.on(guest.other, "virsh", "list", "--uuid")
+    finally:
+        reference.quorate("maintain", guest.host, "--end")
     assert_no_write_is_lost(guest)
 
 
