@@ -53,14 +53,15 @@ class ServersStay(Refused):
 async def maintain(site: Site, hosts: Hosts, name: str, reason: str = REASON, terms: Terms = USUAL) -> Work:
     """Frees a host of all its roles. Raises Refused if the cloud can't spare it."""
     standby = [await routine.maintain(hosts, site.design, name)] if name in site.cluster.nodes else []
-    works = [await Hypervisor(site, hosts, name, reason, terms).drain()] if name in site.cluster.compute_nodes else []
-    if gateway := await gateways.find(site.cluster, hosts, name):
+    gateway, has_servers = await gateways.find(site.cluster, hosts, name), name in site.cluster.compute_nodes
+    if gateway or has_servers:  # first: a node that is disabled for its tunnels would look like a lack of room
+        await _require_tunnels(site, hosts, name)
+    works = [await Hypervisor(site, hosts, name, reason, terms).drain()] if has_servers else []
+    if gateway:
         effects = [Effect("routers", Kind.SWITCH_OVER, HANDOVER)] if await gateway.routers() else []
         if effects:
             await gateway.require_others()
         works.append(Work(f"Move the routers off {name}", effects, gateway.leave))
-    if works:
-        await _require_tunnels(site, hosts, name)
     if works and standby:
 
         async def after_another_check(say: Say) -> None:  # the migrations may have taken hours
