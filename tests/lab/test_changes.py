@@ -62,8 +62,11 @@ def apply(site):
 
 @pytest.mark.parametrize("name", EDITS)
 def test_a_changed_cluster_file(cloud, name):
-    cloud.file.write_text(cloud.file.read_text().replace(*EDITS[name]))
+    cloud.file.write_text((before := cloud.file.read_text()).replace(*EDITS[name]))
     apply(cloud)
+    if name == "compute-node":  # later tests edit the list of compute nodes
+        cloud.file.write_text(before)
+        cloud.quorate("apply")
 
 
 def test_a_healthy_cloud_has_no_alert(cloud, tmp_path):
