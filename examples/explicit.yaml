@@ -1,6 +1,6 @@
 # The cluster of lab.yaml with every default spelled out. docs/cluster-file.md explains each key.
 cluster: lab
-firewall: strict # only the cloud's hosts reach the brokers
+firewall: strict # only hosts on the brokers' network reach them
 
 objectives:
   default: {downtime: 30s, lost_writes: 0}

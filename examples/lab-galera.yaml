@@ -1,6 +1,6 @@
 # The control plane of lab.yaml with Galera: its APIs wait only a moment when the database's active node fails.
 cluster: lab
-firewall: strict # only the cloud's hosts reach the brokers
+firewall: strict # only hosts on the brokers' network reach them
 nodes: [ctl1, ctl2, ctl3]
 services:
   database: {replicated_by: galera}

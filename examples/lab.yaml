@@ -1,7 +1,7 @@
 # Three controllers, and the core of an OpenStack control plane that survives the loss of any one of them.
 # Everything that isn't written here has a default: `quorate show` prints it. examples/explicit.yaml spells it all out.
 cluster: lab
-firewall: strict # only the cloud's hosts reach the brokers
+firewall: strict # only hosts on the brokers' network reach them
 nodes: [ctl1, ctl2, ctl3] # three, so that two still are the majority when one is lost
 services:
   database: # MariaDB on DRBD, on the first two nodes, behind an address that moves with it

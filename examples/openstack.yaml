@@ -1,6 +1,6 @@
 # The core of an OpenStack control plane, with Placement and the dashboard.
 cluster: openstack
-firewall: strict # only the cloud's hosts reach the brokers
+firewall: strict # only hosts on the brokers' network reach them
 nodes: [ctl1, ctl2, ctl3]
 services:
   database:

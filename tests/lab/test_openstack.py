@@ -121,13 +121,16 @@ with ThreadPoolExecutor(len(places)) as pool: print(json.dumps(dict(zip(places, 
 def test_the_ports_are_open_and_encrypted_as_documented(any_cloud: Site) -> None:
     """This machine is on the management network, too, but it isn't one of the cluster's nodes."""
     any_cloud.await_ready()
-    design, table = work_out(load(any_cloud.file.read_bytes(), str(any_cloud.file))), documented()
-    expected = {}
+    cluster = load(any_cloud.file.read_bytes(), str(any_cloud.file))
+    design, table, expected = work_out(cluster), documented(), {}
+    # Without compute nodes in the file, the cloud's ports admit their whole network.
+    restricted = (Reach.CLUSTER, Reach.CLOUD) if cluster.compute_nodes else (Reach.CLUSTER,)
     for listener in design.hosts["ctl1"].listeners:
         if listener.protocol == "tcp" and listener.address.startswith("10.20.0."):
             port = port_of(listener)
-            is_encrypted = port.number == 3306 or table.get(port) == "TLS"  # the table has no ports of Galera
-            kind = "closed" if port.reach in (Reach.CLUSTER, Reach.CLOUD) else "TLS" if is_encrypted else "open"
+            # The table has no ports of Galera, and the brokers' port only without a strict firewall.
+            is_encrypted = port.number in (3306, 5671) or table.get(port) == "TLS"
+            kind = "closed" if port.reach in restricted else "TLS" if is_encrypted else "open"
             expected[f"{listener.address}:{listener.port}"] = kind
     argv = [str(QUORATE), "lab", "run", "--file", str(any_cloud.file), "--", sys.executable, "-c", CONNECT]
     argv += [str(any_cloud.state / "tls/ca.pem"), str(any_cloud.state / "tls-internal/ca.pem"), *expected]
