@@ -3,6 +3,8 @@
 import json
 import os
 import signal
+import subprocess
+import sys
 import threading
 import time
 from pathlib import Path
@@ -87,6 +89,28 @@ def test_a_server_that_has_started_without_galera_is_not_healthy() -> None:
     watch = galera_state.Watch("", "")
     watch.found = {"wsrep_cluster_status": "Disconnected", "wsrep_cluster_size": "0", "wsrep_ready": "OFF"}
     assert not watch.state()["healthy"]
+
+
+@pytest.mark.needs(GALERA)
+def test_the_watch_outlasts_a_server_without_galera(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """During the move from DRBD, the old server has the same socket."""
+    monkeypatch.setenv("USER", "root")
+    monkeypatch.setattr(galera_state, "LEFT_AFTER", 0)
+    ends = []
+    monkeypatch.setattr(galera_state, "end", lambda _note, how: ends.append(how))
+    with running("--no-defaults") as server:
+        (watch := galera_state.Watch(str(server.socket), str(tmp_path / "note"))).start()
+        await_that(lambda: len(ends) > 1, 10)
+        assert not watch.state()["healthy"]
+
+
+def test_an_error_in_a_thread_ends_the_program(tmp_path: Path) -> None:
+    """Then systemd restarts it. Otherwise it would call a healthy server unhealthy for ever."""
+    (note := tmp_path / "note").write_text("{}")
+    argv = [sys.executable, "-m", galera_state.__name__, "127.0.0.1", str(free_port()), tmp_path / "socket", note]
+    done = subprocess.run(argv, capture_output=True, text=True, timeout=10, check=False)
+    assert done.returncode == 1
+    assert "KeyError: 'process'" in done.stderr
 
 
 def test_an_incomplete_transfer_differs_from_a_long_one() -> None:

@@ -35,6 +35,7 @@ import time
 
 from quorate.node.galera.sql_socket import Connection
 from quorate.node.galera.start import ask
+from quorate.node.shared.threads import for_ever
 
 TYPE_CHECKING = False  # as in `typing`, without its import
 if TYPE_CHECKING:
@@ -84,13 +85,13 @@ class Watch(threading.Thread):
 
     def run(self) -> None:
         """Reads it for ever."""
-        while True:
-            try:
-                with contextlib.suppress(OSError), contextlib.closing(Connection(self.path, self.user)) as connection:
-                    self._follow(connection)
-            finally:
-                self.found = {}
-            time.sleep(INTERVAL)
+        for_ever(self._connect)
+
+    def _connect(self) -> None:
+        with contextlib.suppress(OSError), contextlib.closing(Connection(self.path, self.user)) as connection:
+            self._follow(connection)
+        self.found = {}
+        time.sleep(INTERVAL)
 
     def _follow(self, connection: Connection) -> None:
         """Reads it until the server closes the connection. Raises TimeoutError if it hangs."""
@@ -106,7 +107,7 @@ class Watch(threading.Thread):
             if not has_left(self.found):
                 in_cluster = time.monotonic()
             elif time.monotonic() - in_cluster > LEFT_AFTER:
-                end(self.note, how=signal.SIGKILL if self.found["wsrep_local_state"] == JOINING else signal.SIGTERM)
+                end(self.note, how=signal.SIGKILL if self.found.get("wsrep_local_state") == JOINING else signal.SIGTERM)
 
     def state(self) -> "dict[str, Any]":
         """The state for an answer."""
@@ -196,7 +197,7 @@ def main(address: str, port: str, path: str, note: str) -> None:
     """Answers for ever. The module `http.server` would need several times the processor time."""
     watch = Watch(path, note)
     watch.start()
-    threading.Thread(target=end_when_stranded, args=(watch,), daemon=True).start()
+    threading.Thread(target=for_ever, args=(lambda: end_when_stranded(watch),), daemon=True).start()
     with socket.socket() as server:
         server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         server.setsockopt(socket.IPPROTO_IP, IP_FREEBIND, 1)
