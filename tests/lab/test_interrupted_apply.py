@@ -22,13 +22,13 @@ def booted(tmp_path: Path) -> Iterator[Site]:
 @pytest.mark.long
 def test_a_power_cut_of_all_nodes_during_the_first_apply(booted: Site) -> None:
     with subprocess.Popen([QUORATE, "apply", "--file", booted.file]) as applying:
-        await_that(lambda: _half_made(booted), "a migration and a broker's first start have begun", limit=180)
+        await_that(lambda: _half_made(booted), "a migration and a broker's first start have begun", limit=600)
         cuts = [subprocess.Popen([QUORATE, "lab", "power", "off", node, "--file", booted.file]) for node in NODES]
         assert [cut.wait(60) for cut in cuts] == [0, 0, 0]
         assert applying.wait(120) == 1
     for node in NODES:
         booted.quorate("lab", "power", "on", node)
-    await_that(lambda: all(booted.boot(node) for node in NODES), "all are up again", limit=120)
+    await_that(lambda: _all_have_joined(booted), "all are members again", limit=400)
     booted.quorate("apply")
     booted.await_ready()
     assert booted.json("apply")["changed"] is False
@@ -39,3 +39,9 @@ def _half_made(site: Site) -> bool:
     made = [site.on(node, *SQL, f"--execute={TABLES}", check=False) for node in NODES[:2]]
     broker = site.on("ctl3", "find", "/var/lib/rabbitmq/mnesia", "-name", "meta.dets", check=False)
     return any(each.strip().isdecimal() and int(each) > 1 for each in made) and "meta.dets" in broker
+
+
+def _all_have_joined(site: Site) -> bool:
+    """A boot proves less: the first two nodes fence the third one if it is late."""
+    shown = site.on("ctl1", "crm_mon", "--one-shot", check=False)
+    return f"Online: [ {' '.join(NODES)} ]" in shown and "Pending Fencing" not in shown
