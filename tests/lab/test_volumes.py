@@ -33,10 +33,12 @@ services:
   messaging:
   identity:
   image:
+  key-manager: {on: [ctl2, ctl3]}
   block-storage: {store: drbd, size: 5GiB}
 """
 CLIENT = "ctl3"
 WRITER = Path(__file__).with_name("block_writer.py").read_text()
+FIRST_REQUESTS = Path(__file__).with_name("first_requests.py").read_text()
 LOG = "/run/writes"
 
 ATTACH = """
@@ -130,6 +132,14 @@ def log_in(site: Site, target: dict[str, Any]) -> str:
 def acknowledged(site: Site) -> int:
     """The number of acknowledged writes."""
     return int(site.on(CLIENT, "wc", "-l", LOG).split()[0])
+
+
+def test_new_processes_answer_their_first_requests(blocks: Site) -> None:
+    """Upstream loads the policy in the first request. Other threads would find no rules."""
+    token = stock_client(blocks, "token", "issue")["id"]
+    for unit, place in (("cinder-api", "8776/v3/volumes"), ("barbican-api", "9311/v1/secrets")):
+        statuses = blocks.on("ctl2", "python3", "-c", FIRST_REQUESTS, unit, f"http://127.0.0.1:{place}", token)
+        assert set(statuses.split()) == {"200"}, unit
 
 
 def test_lvm_ignores_the_volume_of_a_server(blocks: Site, disk: str) -> None:

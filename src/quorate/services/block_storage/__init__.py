@@ -24,6 +24,7 @@ from quorate.services import key_manager, openstack
 from quorate.services.block_storage import iscsi_targets, pools, volume_backups
 from quorate.services.blocks import ceph, external_stores
 from quorate.services.blocks.links import DEAD, LINK_SCORE
+from quorate.services.blocks.node_programs import launcher
 from quorate.services.blocks.own_settings import Default
 from quorate.services.declaration import Declaration, manage
 from quorate.services.openstack import Program, Service, Settings, pipelines
@@ -34,6 +35,8 @@ NAME = "block-storage"
 PORT = 8776
 CATALOGUE = ((NAME, "cinder"), ("volumev3", "cinderv3"))
 """Types and names. Clients with an older Gophercloud, such as OpenTofu's and Packer's, know only the second type."""
+API_UNIT = "cinder-api.service"
+ENTRY = "/usr/lib/quorate/volume_api.py"
 CONFIG = "/etc/cinder/cinder.conf"
 STATE = "/var/lib/cinder"
 GROUP = "cinder-volumes"
@@ -78,23 +81,20 @@ def _service(block_storage: BlockStorage, cluster: Cluster) -> Service:
     release = cluster.release_of(NAME)
     migrate, revisions = ("cinder-manage", "db", "sync"), f"{release.library}/cinder/db/migrations/versions"
     store, in_ceph = block_storage.store, "volumes" in cluster.ceph_uses
+    of_ceph = (
+        (*ceph.files("volumes", "cinder", ("cinder-volume.service",), cluster), ceph.attaching_keyring(cluster))
+        if in_ceph
+        else ()
+    )
     return Service(
         name=NAME,
         project="cinder",
         config=CONFIG,
         settings=settings(block_storage, cluster),
         packages=external_stores.CLIENTS.get(store.kind, ()) if store else (),
-        files=(*ceph.files("volumes", "cinder", ("cinder-volume.service",), cluster), ceph.attaching_keyring(cluster))
-        if in_ceph
-        else (),
+        files=(*of_ceph, launcher(ENTRY, "patches/launchers/volume_api", (API_UNIT,))),
         programs=(
-            Program(
-                "api",
-                "cinder-api.service",
-                "cinder-api",
-                f"{release.library}/cinder/wsgi/api.py",
-                port=PORT,
-            ),
+            Program("api", API_UNIT, "cinder-api", ENTRY, port=PORT),
             Program(
                 "scheduler",
                 "cinder-scheduler.service",

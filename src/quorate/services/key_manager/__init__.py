@@ -4,10 +4,8 @@ The API makes new keys itself, so it needs no worker and no broker.
 """
 
 import base64
-from dataclasses import replace
 
 from quorate.cluster.model import Api, Cluster
-from quorate.cluster.releases import EPOXY, GAZPACHO
 from quorate.services import openstack
 from quorate.services.blocks.fingerprints import fingerprint
 from quorate.services.blocks.node_programs import launcher
@@ -20,7 +18,6 @@ NAME = "key-manager"
 PORT = 9311
 UNIT = "barbican-api.service"
 ENTRY = "/usr/lib/quorate/key_api.py"
-WSGI = {EPOXY: "/usr/bin/barbican-wsgi-api", GAZPACHO: ENTRY}
 PASTE = "barbican-api-paste.ini"
 KEY = "key-manager-key"
 """The secret that replaces Barbican's default key, which is public."""
@@ -44,12 +41,8 @@ def blueprint(key_manager: Api, cluster: Cluster) -> Part:
     migrate = ("barbican-manage", "db", "upgrade")
     release = cluster.release_of(NAME)
     revisions = f"{release.library}/barbican/model/migration/alembic_migrations/versions"
-    api = Program("api", UNIT, "barbican-api", WSGI[release], port=PORT)
-    files = [fingerprint(KEY), File(POLICY, (READS_ALL if shares_keys(cluster) else "{}\n",), restarts=(UNIT,))]
-    if api.wsgi == ENTRY:
-        etc = "/etc" if PASTE in key_manager.contents else release.etc
-        api = replace(api, environment=(f"QUORATE_PASTE={etc}/barbican/{PASTE}",))
-        files.append(launcher(ENTRY, "patches/launchers/key_api", (UNIT,)))
+    etc = "/etc" if PASTE in key_manager.contents else release.etc
+    api = Program("api", UNIT, "barbican-api", ENTRY, port=PORT, environment=(f"QUORATE_PASTE={etc}/barbican/{PASTE}",))
     service = Service(
         name=NAME,
         project="barbican",
@@ -65,7 +58,11 @@ def blueprint(key_manager: Api, cluster: Cluster) -> Part:
             "simple_crypto_plugin": {"kek": (FernetKeys(f"all-{KEY}"),)},
         },
         programs=(api,),
-        files=tuple(files),
+        files=(
+            fingerprint(KEY),
+            File(POLICY, (READS_ALL if shares_keys(cluster) else "{}\n",), restarts=(UNIT,)),
+            launcher(ENTRY, "patches/launchers/key_api", (UNIT,)),
+        ),
         schemas=(openstack.schema(NAME, "barbican", key_manager.on, migrate, "barbican", revisions),),
         endpoints=(openstack.endpoint(NAME, "barbican", "Key manager", PORT, cluster),),
         accounts=(openstack.account(NAME, "barbican"),),

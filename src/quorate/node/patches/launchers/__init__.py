@@ -11,10 +11,11 @@ network_api      Neutron's API, loaded once for all its processes
 network_workers  Neutron's other programs, loaded once for all of them
 metadata_agent   Neutron's metadata agent, with stricter handling of requests
 ovn_sync         makes OVN's database equal to Neutron's after a restore
+volume_api       Cinder's API, with its policy loaded before the first request
 volume_backups   cinder-backup, which keeps trying to set up its store
 stack_api        Heat's API
 stack_engine     Heat's engine
-key_api          Barbican in a virtual environment
+key_api          Barbican's API
 dashboard        Horizon in a virtual environment
 balancer_api     Octavia's API, with one driver per process
 balancer_agent   Octavia's driver agent, which ends with any of its processes
