@@ -1,7 +1,7 @@
 """Barbican as a WSGI application, with its own release's pipelines, and its policy loaded before the first request.
 
 Its entry point always reads the file of Debian's package. With that one, the answers of 2026.1 have no request ID.
-It loads the policy without a lock, like Cinder (`volume_api`).
+Barbican itself loads the policy without a lock, like Cinder (`volume_api`).
 """
 
 import os
