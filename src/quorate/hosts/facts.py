@@ -374,6 +374,8 @@ class HostState:
     """The hosts in the RabbitMQ cluster, according to this host's broker; empty if it doesn't answer."""
     streams: tuple[str, ...] = ()
     """The names of RabbitMQ's streams, according to this host's broker: VHOST/NAME, percent-encoded."""
+    leaderless: int = field(default=0, kw_only=True)
+    """The number of queues whose elections keep failing on this host's broker."""
     broker_users: Mapping[str, str] | None = field(default=None, kw_only=True)
     """The services' users in RabbitMQ, each with the SHA-256 of its permissions. None: no broker has answered."""
     galera: GaleraState | None = None

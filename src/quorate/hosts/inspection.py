@@ -121,6 +121,7 @@ def host_state(host: str, answer: Mapping[str, Any]) -> HostState:
         lines=frozenset((path, pattern) for path, pattern in answer.get("lines", ())),
         members=tuple(sorted(answer.get("members", ()))),
         streams=tuple(answer.get("streams", ())),
+        leaderless=answer.get("leaderless", 0),
         broker_users=answer.get("broker_users"),
         galera=_galera(answer["galera"]) if answer.get("galera") else None,
         numbers=SystemIds(**answer.get("numbers", {})),

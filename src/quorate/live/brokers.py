@@ -26,7 +26,7 @@ def interpret(states: Mapping[str, HostState], design: Design) -> dict[str, Brok
         if (state := states.get(host)) and socket in state.listeners:
             paths = {posixpath.join(rabbitmq.DATA, name) for name in state.folders.get(rabbitmq.DATA, ())}
             has_data = rabbitmq.folder(host) in paths and rabbitmq.FIRST_START not in paths
-            found[host] = Broker(state.listeners[socket], has_data, begins=rabbitmq.BEGINS in paths)
+            found[host] = Broker(state.listeners[socket], has_data, rabbitmq.BEGINS in paths, state.leaderless)
     return found
 
 
@@ -55,6 +55,11 @@ def wrong(design: Design, state: State) -> Iterator[str]:
     else:
         for host in (host for host in started if host in brokers and not brokers[host].listens):
             yield f"RabbitMQ on {host} accepts no clients. `journalctl -u {rabbitmq.UNIT}` there shows why."
+    for host in (host for host, each in brokers.items() if each.leaderless):
+        yield (
+            f"RabbitMQ on {host} can't elect a leader for {brokers[host].leaderless} of its queues, so their clients "
+            "wait. The other brokers vote too slowly. Reduce the load on their processors and disks."
+        )
     yield from _split({members for host, members in state.brokers.items() if host in started})
 
 

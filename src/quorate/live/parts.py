@@ -39,7 +39,8 @@ def of_services(cluster: Cluster, design: Design, state: State, sql: SqlState | 
             works = 2 * len(listening) > len(peers)
         yield Condition("service", name, "", *(() if works else (DOWN if is_known else UNKNOWN,)))
     for host in peers:
-        yield members.broker(host, host in listening, state.brokers.get(host, ()), len(peers))
+        leaderless = state.broker_states[host].leaderless if host in state.broker_states else 0
+        yield members.broker(host, host in listening, state.brokers.get(host, ()), len(peers), leaderless)
     yield from members.cinder(monitoring.cinder_programs(cluster), sql.cinder if sql else None)
 
 

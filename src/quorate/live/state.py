@@ -94,6 +94,8 @@ class Broker:
     """It has created or joined a cluster."""
     begins: bool = False
     """It is chosen to create the cluster, and hasn't done so yet."""
+    leaderless: int = 0
+    """The number of queues whose elections keep failing here."""
 
 
 @dataclass(frozen=True)

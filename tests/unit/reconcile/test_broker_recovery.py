@@ -8,12 +8,13 @@ from quorate.cluster.loading import load
 from quorate.design import work_out
 from quorate.errors import Refused
 from quorate.hosts.facts import HostState
-from quorate.live import ResourceState, brokers, interpret
+from quorate.live import ResourceState, brokers, interpret, parts
 from quorate.operations.broker_recovery import copies
 from quorate.services import messaging
 from quorate.services.messaging import rabbitmq
 
-DESIGN = work_out(load(b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {messaging: }\n", "lab.yaml"))
+CLUSTER = load(b"cluster: lab\nnodes: [ctl1, ctl2, ctl3]\nservices: {messaging: }\n", "lab.yaml")
+DESIGN = work_out(CLUSTER)
 FILES = {
     "runs": ["rabbit@{}"],
     "waits": ["rabbit@{}"],
@@ -49,6 +50,18 @@ def test_status_names_the_cause(kinds, said):
     found = list(brokers.wrong(DESIGN, state(*kinds)))
     assert len(found) == len(said)
     assert all(map(str.startswith, found, said))
+
+
+def test_queues_without_a_leader_are_an_outage():
+    answers = {
+        host: HostState(host, listeners=dict.fromkeys(request.listeners, True), leaderless=15 * (host == "ctl1"))
+        for host, request in brokers.requests(DESIGN).items()
+    }
+    found = dataclasses.replace(interpret(answers, DESIGN), brokers=dict.fromkeys(answers, (*answers,)))
+    (said,) = brokers.wrong(DESIGN, found)
+    assert said.startswith("RabbitMQ on ctl1 can't elect a leader for 15 of its queues")
+    states = [each.state for each in parts.of_services(CLUSTER, DESIGN, found, None) if each.kind == "broker"]
+    assert states == ["down", "healthy", "healthy"]
 
 
 @pytest.mark.parametrize(

@@ -40,6 +40,8 @@ def cinder(programs: Iterable[str], reporting: Collection[str] | None) -> Iterat
         yield Condition("cinder", name, "", *(() if name in reporting else (DOWN, text)))
 
 
-def broker(host: str, listens: bool, members: Collection[str], wanted: int) -> Condition:
+def broker(host: str, listens: bool, members: Collection[str], wanted: int, leaderless: int = 0) -> Condition:
     """One of a cluster. `quorate.live.brokers` has the sentences."""
+    if leaderless:
+        return Condition("broker", "", host, DOWN)
     return Condition("broker", "", host, *(() if listens and len(members) >= wanted else (DEGRADED,)))

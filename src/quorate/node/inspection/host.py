@@ -29,7 +29,7 @@ Request, each key optional:
     texts: small files
     reports: JSON files, for their age and content
     lines: pairs of a path and a pattern, for files whose secrets must stay on the host
-    broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for the members of its cluster, its streams and users
+    broker: ADDRESS:PORT of RabbitMQ's Erlang virtual machine, for its cluster's members, elections, streams and users
     galera: ADDRESS:PORT of `galera.state`, for the state of this host's server, and the data that it has set aside
     router: ADDRESS:PORT of a service whose clients HAProxy sends to one server, to find out to which
     own: patterns of paths, to find Quorate's own files there, with the names of the accounts in them
@@ -90,6 +90,16 @@ Name = fun(Q) -> {resource, Host, queue, Stream} = amqqueue:get_name(Q),
 lists:flatten(lists:join(" ", [Name(Q) || Q <- Streams])).
 """
 """The names of RabbitMQ's streams, in Erlang."""
+CANDIDATES = """\
+Names = [Name || {Name, candidate, _} <- ets:tab2list(ra_state), is_pid(whereis(Name))],
+lists:flatten(lists:join(" ", [integer_to_list(erlang:phash2(Name)) || Name <- Names])).
+"""
+"""A number for each queue whose replica here is a candidate in an election.
+
+A majority has answered the pre-vote of a candidate. The leftover replica of a deleted queue doesn't get that far.
+"""
+LONGEST_ELECTION = 1.5
+"""Seconds."""
 USERS = """\
 true = rabbit:is_running(),
 Own = [proplists:get_value(user, U) || U <- rabbit_auth_backend_internal:list_users(),
@@ -129,6 +139,8 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         # -h each call would use a new name, and the broker would never free the memory for it.
         home, where = ["env", "HOME=/var/lib/rabbitmq"], ["-timeout", "5", "-address", request["broker"]]
         commands["members"] = [*home, "erl_call", "-h", "quorate", *where, "-a", "rabbit_nodes list_members []"]
+        commands["candidates"] = [*home, "erl_call", "-h", "quorate-elections", *where, "-e"]
+        inputs["candidates"] = CANDIDATES
         if not request.get("brief"):
             commands["streams"] = [*home, "erl_call", "-h", "quorate-streams", *where, "-e"]
             inputs["streams"] = STREAMS
@@ -170,6 +182,7 @@ def answer(request: Mapping[str, Any]) -> dict[str, Any]:
         "sql": sql.answer(results["sql"]) if "sql" in results else None,
         "members": re.findall(r"@([\w.-]+)", results["members"]["stdout"]) if "members" in results else [],
         "streams": erlang_words(results["streams"]["stdout"]) if "streams" in results else [],
+        "leaderless": leaderless(commands["candidates"], results["candidates"]) if "candidates" in results else 0,
         "galera": galera_state(request["galera"]) if request.get("galera") else {},
         "galera_aside": galera_aside.copies() if request.get("galera") else {},
         "routed_to": routed_to(request["router"]) if request.get("router") else "",
@@ -206,6 +219,15 @@ def connection_error(server: str) -> str:
     except (OSError, ValueError, OverflowError) as error:
         return getattr(error, "strerror", None) or str(error)
     return ""
+
+
+def leaderless(command: Sequence[str], first: Result) -> int:
+    """The number of queues that are candidates in the first result of the command, and still after an election."""
+    if not (before := {*erlang_words(first["stdout"])}):
+        return 0
+    time.sleep(LONGEST_ELECTION)  # not in the broker: two calls with the same name can't run at the same time
+    second = run({"candidates": command}, {"candidates": CANDIDATES})["candidates"]
+    return len(before.intersection(erlang_words(second["stdout"])))
 
 
 def erlang_words(answer: str) -> list[str]:

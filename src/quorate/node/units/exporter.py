@@ -104,7 +104,7 @@ def _parts(settings: Mapping[str, Any], answer: Mapping[str, Any]) -> Iterator[C
         yield from conditions.read() or [Condition("monitor", "", answer["hostname"], conditions.UNKNOWN)]
     if settings["request"]["broker"]:
         listens = any(answer["listeners"].values())
-        yield members.broker(answer["hostname"], listens, answer["members"], settings["brokers"])
+        yield members.broker(answer["hostname"], listens, answer["members"], settings["brokers"], answer["leaderless"])
     if (rows := (answer.get("sql") or {}).get("rows")) is not None:
 
         def table(kind: str) -> dict[str, Any]:
