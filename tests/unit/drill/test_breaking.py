@@ -6,20 +6,23 @@ from pathlib import Path
 
 import pytest
 
+from quorate.cluster.loading import load
 from quorate.cluster.model import Cluster
 from quorate.design import work_out
 from quorate.drill.audit.fencing import PowerRequest
 from quorate.drill.faults import FAULTS, Tools
-from quorate.drill.faults.targets import Target
+from quorate.drill.faults.targets import Target, on_first_host
+from quorate.drill.run import breaking
 from quorate.drill.run.breaking import Measurement, break_under_load
 from quorate.drill.run.preparation import PreparedDrill
 from quorate.drill.spec import Drill
 from quorate.errors import HostError
 from quorate.hosts import Endpoint, Hosts
 from quorate.live import settling
-from quorate.live.state import State
+from quorate.live.state import ResourceState, State
 from quorate.progress import Silent
 
+EXAMPLES = Path(__file__).parents[3] / "examples"
 TARGET = Target(("ctl1",), None, ())
 BEFORE = State(
     nodes={}, quorate=True, dc="ctl3", resources=(), replicas={}, links={}, fencing={}, failed_actions=(), active={}
@@ -87,3 +90,28 @@ def test_a_failed_injection_is_healed(drill: Drill) -> None:
     with pytest.raises(HostError):
         broken(drill, done, lasts=0, fails=True)
     assert done == ["inject", "heal"]
+
+
+def test_a_frozen_service_stays_frozen_until_each_resource_has_failed(drill: Drill, monkeypatch) -> None:
+    """The monitor of Cinder's API has a longer interval than that of cinder-volume."""
+    cluster = load((EXAMPLES / "cloud.yaml").read_bytes(), "cloud.yaml")
+    drill = dataclasses.replace(drill, fault=FAULTS["freeze"], cluster=cluster, design=work_out(cluster))
+    target = on_first_host("block-storage", drill.design)
+    started = tuple(ResourceState(id_, "ctl1", "Started") for id_ in target.resources)
+
+    def reacted(*failed: str, restarted: float | None = None) -> bool:
+        async def read(*_arguments: object) -> State:
+            actions = tuple(f"block-storage-{each}_monitor_30000 on ctl1: suspended" for each in failed)
+            return dataclasses.replace(BEFORE, resources=started, failed_actions=actions)
+
+        async def restarts(_drill: Drill, _target: Target, _injected: float, units: list[str]) -> dict:
+            return dict.fromkeys(units, restarted)
+
+        monkeypatch.setattr(breaking.live, "read", read)
+        monkeypatch.setattr(breaking.programs, "restarts", restarts)
+        return asyncio.run(breaking._reacted(PreparedDrill(drill, 0.0, target, BEFORE, None, None, drill.reports), 0))
+
+    assert not reacted()
+    assert not reacted("volume")
+    assert reacted("volume", "api")
+    assert reacted("volume", restarted=20), "the recovery of one resource may restart another"

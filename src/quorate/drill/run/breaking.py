@@ -7,12 +7,14 @@ from collections.abc import AsyncIterator, Collection, Mapping
 from dataclasses import dataclass
 
 from quorate import live
+from quorate.design.model import Design
 from quorate.drill.audit import fencing
 from quorate.drill.audit.audit import Injection
 from quorate.drill.clients import probing
 from quorate.drill.clients.probing import Probing
 from quorate.drill.clients.record import Record
 from quorate.drill.faults import Fencing
+from quorate.drill.faults.targets import Target
 from quorate.drill.prediction.expectation import majority_remains
 from quorate.drill.prediction.forecast import Fate, Snapshot
 from quorate.drill.prediction.recovery import may_be_unnoticed
@@ -22,6 +24,7 @@ from quorate.drill.run.preparation import PreparedDrill
 from quorate.errors import QuorateError
 from quorate.hosts.waiting import until
 from quorate.live.settling import settle
+from quorate.live.state import State
 from quorate.progress import Progress
 
 STEADY = 3.0
@@ -231,4 +234,20 @@ async def _reacted(prepared: PreparedDrill, injected: float) -> bool:
         )
     if may_be_unnoticed(drill, target):
         return True
-    return bool((await live.read(drill.hosts, drill.design)).failed_actions)
+    state = await live.read(drill.hosts, drill.design)
+    if not state.failed_actions or not drill.fault.failed_operation:
+        return bool(state.failed_actions)
+    # Each resource has its own monitor. The first failure says nothing about a resource with a longer interval.
+    units = _without_failure(drill.design, target, state)
+    return not units or None not in (await programs.restarts(drill, target, injected, units)).values()
+
+
+def _without_failure(design: Design, target: Target, state: State) -> list[str]:
+    """The units of the target that Pacemaker shows as started, without a failed action."""
+    return [
+        primitive.parameters["unit"]
+        for primitive in (each.primitive for each in design.resources)
+        if primitive.id in target.resources
+        and target.nodes[0] in state.started(primitive.id)
+        and not any(action.startswith(f"{primitive.id}_") for action in state.failed_actions)
+    ]
