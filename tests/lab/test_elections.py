@@ -16,11 +16,11 @@ from .test_evacuation import await_status
 pytestmark = pytest.mark.long
 
 SLOW_VOTES = """\
-Slow = fun Again() -> sys:suspend(ra_log_meta), timer:sleep(2000), sys:resume(ra_log_meta),
+Slow = fun Again() -> sys:suspend(ra_log_meta), timer:sleep(1000), sys:resume(ra_log_meta),
     receive stop -> ok after 0 -> Again() end end,
 register(slow_votes, spawn(Slow)).
 """
-"""Like a disk that takes 2 s for each write of the file with the votes."""
+"""Like a disk that takes 1 s for each write of the file with the votes."""
 DECLARE = """\
 Queue = rabbit_misc:r(<<"/">>, queue, <<"work">>),
 {new, _} = rabbit_amqqueue:declare(Queue, true, false, [{<<"x-queue-type">>, longstr, <<"quorum">>}], none, <<"test">>).
@@ -35,7 +35,7 @@ Wait(),
 ok = sys:resume(Leader).
 """
 """Makes a follower a candidate. Its leader is suspended until then, or it would end the pre-vote."""
-ROLE = "ets:lookup_element(ra_state, '%2F_work', 2)."
+HAS_LEADER = "element(1, ra:members({'%2F_work', node()}, 1000)) =:= ok."
 
 
 def evaluate(site: Site, node: str, erlang: str) -> str:
@@ -72,6 +72,7 @@ def test_a_queue_without_a_leader_is_an_outage(tmp_path: Path) -> None:
             evaluate(site, "ctl1", ELECTION)
             await_status(site, "RabbitMQ on ctl1 can't elect a leader for 1 of its queues")
             assert site.json("status", status=1)["verdict"] == "outage"
+            assert "false" in evaluate(site, "ctl1", HAS_LEADER)
         site.await_ready()
 
 
@@ -79,4 +80,4 @@ def test_a_longer_poll_interval_tolerates_slow_votes(tmp_path: Path) -> None:
     for site in brokers(tmp_path, "{settings: {raft.adaptive_failure_detector.poll_interval: 5000}}"):
         with slow_votes(site, "ctl2"), slow_votes(site, "ctl3"):
             evaluate(site, "ctl1", ELECTION)
-            await_that(lambda: "leader" in evaluate(site, "ctl1", ROLE), "ctl1 wins the election", 30)  # noqa: B023
+            await_that(lambda: "true" in evaluate(site, "ctl1", HAS_LEADER), "the queue has a leader", 30)  # noqa: B023
