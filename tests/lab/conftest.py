@@ -137,7 +137,7 @@ class Site:
         command = self.python("-m", f"tests.lab.{program}", *words)
         return subprocess.check_output(command, cwd=EXAMPLES.parent, text=True, timeout=2400)
 
-    def await_ready(self, limit: float = 600, but: str | None = None) -> Any:
+    def await_ready(self, limit: float = 600, but: str | tuple[str, ...] | None = None) -> Any:
         """Waits until the cluster is ready, except for conditions that begin with `but`."""
         deadline = time.monotonic() + limit
         while True:

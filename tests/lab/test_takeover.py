@@ -27,8 +27,8 @@ from .writing import create_table, rows, writing
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]
 
 RELEASED, WITH_GALERA, WITH_CEPH = "e982210", "87c00af0", "47d1c271"
-NEW_UNITS = "quorate-"
-"""`status` reports the units that an earlier release lacks."""
+NEW_UNITS = ("quorate-", "No controller has a recent result of its health monitor")
+"""`status` reports the units that an earlier release lacks, and their missing results."""
 REPOSITORY = Path(__file__).parents[2]
 POLLING = Path(__file__).parent / "polling.py"
 CLIENTS = ("database=sql:10.20.0.20:3306", "identity=https:10.20.0.21:5000", "image=https:10.20.0.21:9292")
