@@ -43,7 +43,8 @@ def test_the_proxy_s_headers_are_final(tmp_path):
     own = {"X-Forwarded-For": ["127.0.0.1"], "X-OVN-Network-ID": ["own"]}
     with socket.create_server(("127.0.0.1", 0)) as front, socket.create_server(("127.0.0.1", 0)) as agent:
         (tmp_path / "proxy").write_text(
-            f"global\nmaxconn 9\nlisten proxy\nmode http\noption forwardfor\nbind fd@{front.fileno()}\n"
+            f"global\nmaxconn {9 + front.fileno()}\n"  # it also limits the numbers of HAProxy's descriptors
+            f"listen proxy\nmode http\noption forwardfor\nbind fd@{front.fileno()}\n"
             f"server agent 127.0.0.1:{agent.getsockname()[1]}" + RULES % {"res_type": "Network", "res_id": "own"}
         )
         front.setblocking(False)  # HAProxy would hang in its second accept(2)
