@@ -1,7 +1,7 @@
 """Programs that systemd restarts without Pacemaker: as targets of a series, and their restart beside its prediction."""
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 
 from quorate.drill.faults.targets import Target, single_units
 from quorate.drill.spec import Drill
@@ -29,10 +29,10 @@ def of_cloud(drill: Drill) -> Iterator[str]:
     yield from (f"{host}:{unit}" for unit, host in found.items())
 
 
-async def restarts(drill: Drill, target: Target, injected: float, units: Iterable[str] = ()) -> dict[str, float | None]:
+async def restarts(drill: Drill, target: Target, injected: float, units: Sequence[str] = ()) -> dict[str, float | None]:
     """By program of the target: seconds from the fault until its restart began; None if it doesn't run again yet.
 
-    Without `units`, for the programs that systemd restarts.
+    `units` defaults to the programs that systemd restarts.
     """
     node = target.nodes[0]
     state = await inspect_host(drill.hosts, node, Request(units=frozenset(units or _predicted(drill, target))))

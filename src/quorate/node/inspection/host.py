@@ -98,8 +98,8 @@ lists:flatten(lists:join(" ", [integer_to_list(erlang:phash2(Name)) || Name <- N
 
 A majority has answered the pre-vote of a candidate. The leftover replica of a deleted queue doesn't get that far.
 """
-LONGEST_ELECTION = 1.5
-"""Seconds."""
+ELECTION_SECONDS = 1.5
+"""Longer than two rounds of an election with Quorate's default poll interval."""
 USERS = """\
 true = rabbit:is_running(),
 Own = [proplists:get_value(user, U) || U <- rabbit_auth_backend_internal:list_users(),
@@ -222,10 +222,10 @@ def connection_error(server: str) -> str:
 
 
 def leaderless(command: Sequence[str], first: Result) -> int:
-    """The number of queues that are candidates in the first result of the command, and still after an election."""
+    """The number of queues that are candidates both in `first` and in a second, later result of the command."""
     if not (before := {*erlang_words(first["stdout"])}):
         return 0
-    time.sleep(LONGEST_ELECTION)  # not in the broker: two calls with the same name can't run at the same time
+    time.sleep(ELECTION_SECONDS)  # outside `erl_call`, because `status` and the exporter use the same node name
     second = run({"candidates": command}, {"candidates": CANDIDATES})["candidates"]
     return len(before.intersection(erlang_words(second["stdout"])))
 
