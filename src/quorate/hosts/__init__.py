@@ -30,6 +30,7 @@ from quorate.hosts.errors import (
     KeyRefused,
     NotRoot,
     PythonMissing,
+    SessionRefused,
     Unreachable,
 )
 from quorate.hosts.ssh import Host, Hosts, NewFile, Result
@@ -49,5 +50,6 @@ __all__ = [
     "NotRoot",
     "PythonMissing",
     "Result",
+    "SessionRefused",
     "Unreachable",
 ]

@@ -48,6 +48,18 @@ class ConnectionLost(HostError):
         )
 
 
+class SessionRefused(HostError):
+    """The SSH daemon has no free session on the connection. The command didn't start."""
+
+    def __init__(self, host: str) -> None:
+        super().__init__(
+            "the login works, but the SSH daemon refuses another session",
+            where=host,
+            means="A command didn't start.",
+            todo=f"Set MaxSessions to 10 or more in the sshd_config of {host}, then run the same command again.",
+        )
+
+
 class PythonMissing(HostError):
     """The host has no python3, which every inspection needs."""
 

@@ -16,7 +16,15 @@ import asyncssh
 from quorate import node
 from quorate.hosts import sudo
 from quorate.hosts.connecting import Endpoint, connect
-from quorate.hosts.errors import AnswerTooLong, CommandFailed, CommandTimedOut, ConnectionLost, NotRoot, PythonMissing
+from quorate.hosts.errors import (
+    AnswerTooLong,
+    CommandFailed,
+    CommandTimedOut,
+    ConnectionLost,
+    NotRoot,
+    PythonMissing,
+    SessionRefused,
+)
 
 # The host stops commands that take too long: sshd doesn't forward signals to root's commands, and this side may be down
 # by then. timeout(1) returns 124 after it has stopped the command, and 137 if it needed SIGKILL.
@@ -27,6 +35,9 @@ LONGEST_ANSWER = 256 * 1024**2
 """Bytes that a command may write. The longest answers have the journal of a failed drill."""
 PIECE = 1 << 18
 SESSIONS = 8  # sshd_config(5), MaxSessions: 10 by default
+SESSION_ATTEMPTS = 50
+SESSION_PAUSE = 0.1  # all pauses together stay within GRACE
+NO_FREE_SESSION = (asyncssh.OPEN_CONNECT_FAILED, asyncssh.OPEN_ADMINISTRATIVELY_PROHIBITED)  # differs by version
 JUMPS = 8  # logins at a time through a jump host. MaxStartups: from 10 on, it drops some
 
 # Reads the program's length and the program, which then reads the request. This takes one round trip, and no process
@@ -90,9 +101,20 @@ class Host:
                 raise
 
     async def _start(self, argv: tuple[str, ...], timeout: float) -> "asyncssh.SSHClientProcess[bytes]":
-        """Starts a command as root."""
+        """Starts a command as root. Raises SessionRefused.
+
+        A busy sshd still counts closed sessions when it reads the next request, and refuses it. Nothing has run then,
+        so another attempt is safe.
+        """
         command = (sudo.PREFIX if self._through_sudo else "") + shlex.join((*BOUNDED, f"{timeout:g}", *argv))
-        return await self._connection.create_process(command, encoding=None)
+        for _ in range(SESSION_ATTEMPTS):
+            try:
+                return await self._connection.create_process(command, encoding=None)
+            except asyncssh.ChannelOpenError as error:
+                if error.code not in NO_FREE_SESSION or not self.connected:
+                    raise
+            await asyncio.sleep(SESSION_PAUSE)
+        raise SessionRefused(self.name)
 
     def _command_stderr(self, status: int, stderr: bytes) -> bytes:
         """Leaves out the messages of sudo. Raises NotRoot."""

@@ -52,8 +52,8 @@ def sshd(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sshd]:
 
 
 @contextlib.contextmanager
-def running(folder: Path) -> Iterator[Sshd]:
-    """Starts an sshd with new keys."""
+def running(folder: Path, *settings: str) -> Iterator[Sshd]:
+    """Starts an sshd with new keys, and with further lines of sshd_config."""
     need("sshd", "ssh-keygen")
     for name in ("host", "other-host", "user", "stranger"):
         subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "", "-f", folder / name], check=True)
@@ -72,7 +72,7 @@ def running(folder: Path) -> Iterator[Sshd]:
         (folder / "sudo").chmod(0o755)
         variables += f" PATH={folder}:/usr/bin:/bin"
     with (folder / "sshd_config").open("a") as config:
-        config.write(f"SetEnv {variables}\n")
+        config.writelines(f"{line}\n" for line in (f"SetEnv {variables}", *settings))
     log = folder / "log"
     argv = [str(shutil.which("sshd")), "-D", "-e", "-f", str(folder / "sshd_config")]  # sshd needs its own full path
     argv.append("-r")  # no second start of the program for each connection

@@ -27,11 +27,12 @@ from quorate.hosts import (
     NewFile,
     PythonMissing,
     Result,
+    SessionRefused,
     Unreachable,
     ssh,
 )
 
-from .conftest import Sshd
+from .conftest import Sshd, running
 
 ME = {"owner": getpass.getuser(), "group": grp.getgrgid(os.getgid()).gr_name}
 
@@ -245,6 +246,24 @@ async def test_many_parallel_commands_share_a_connection(sshd: Sshd) -> None:
     async with reached(sshd) as host:  # sshd allows ten sessions
         results = await asyncio.gather(*(host.run("echo", str(n)) for n in range(25)))
     assert [result.stdout for result in results] == [f"{n}\n" for n in range(25)]
+
+
+@runs
+async def test_a_command_waits_for_a_free_session(tmp_path: Path) -> None:
+    with running(tmp_path, "MaxSessions 1") as sshd:
+        async with reached(sshd) as host:
+            await asyncio.gather(*(host.run("tee", "-a", str(tmp_path / "ran"), input=f"{n}\n") for n in range(3)))
+    assert "no more sessions" in (tmp_path / "log").read_text()
+    assert sorted((tmp_path / "ran").read_text().split()) == ["0", "1", "2"]
+
+
+@runs
+async def test_a_daemon_without_a_free_session(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ssh, "SESSION_ATTEMPTS", 2)
+    with running(tmp_path, "MaxSessions 0") as sshd, pytest.raises(SessionRefused) as failed:
+        async with reached(sshd) as host:
+            await host.run("true")
+    assert "MaxSessions" in failed.value.todo
 
 
 @runs
