@@ -56,6 +56,24 @@ def test_a_resize_is_undone_when_its_target_is_lost(reference: Site, guest: Gues
     assert_settled(guest)
 
 
+def test_a_resize_without_cinder_waits_and_is_finished(reference: Site, guest: Guest) -> None:
+    rule = ("ipproto", "tcp", "dport", "8776", "prohibit")
+    search = ("journalctl", "--unit=nova-compute", f"--since=@{time.time():.0f}", "--grep=A resize was interrupted")
+    reference.on(guest.other, "ip", "rule", "add", *rule)
+    try:
+        openstack(reference, "server", "migrate", "first")
+        await_that(lambda: guest.id in reference.on(guest.other, *search, check=False), "the interruption")
+        assert first(reference)["status"] == "RESIZE"
+    finally:
+        reference.on(guest.other, "ip", "rule", "del", *rule)
+    guest.since = time.monotonic()
+    await_state(reference, "VERIFY_RESIZE")
+    assert first(reference)[HOST] == guest.other
+    openstack(reference, "server", "migration", "confirm", "first")
+    await_state(reference, "ACTIVE")
+    assert_settled(guest)
+
+
 def test_a_live_migration_is_finished_when_its_source_is_lost_after_the_handover(reference: Site, guest: Guest) -> None:
     openstack(reference, "server", "migrate", "--live-migration", "first")
     reference.on(guest.other, "sh", "-c", f"until grep -qrs {guest.id} /etc/libvirt/qemu; do sleep 0.02; done")

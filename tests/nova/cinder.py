@@ -11,7 +11,7 @@ class Cinder:
     def __init__(self, machines):
         self.states, self.changed, self.rows = {}, {}, {}
         """The first two by volume. The rows are attachments."""
-        step = machines.as_step
+        step, self._step = machines.as_step, machines.step
         self.volumes = SimpleNamespace(
             get=self._volume,
             list=lambda search_opts: [
@@ -63,14 +63,16 @@ class Cinder:
         elif not is_own:
             raise exceptions.BadRequest(400, f"the status must be available, not {self.states[volume]}")
         id_ = str(uuid.uuid4())
-        self.rows[id_] = SimpleNamespace(id=id_, volume_id=volume, server=server, host=None, status="reserved")
+        self.rows[id_] = SimpleNamespace(
+            id=id_, volume_id=volume, server=server, host=None, status="reserved", connection={}
+        )
         if connector:
             self._connect(self.rows[id_], connector)
         return self._show(id_).to_dict()
 
     def _update(self, id_, connector):
         others = self.of(self._row(id_).volume_id)
-        if others[1:] and any(each.host for each in others):
+        if others[1:] and any(each.connection for each in others):
             raise exceptions.BadRequest(400, "duplicate connectors detected")
         self._connect(self.rows[id_], connector)
         return self._show(id_)
@@ -78,6 +80,8 @@ class Cinder:
     def _connect(self, row, connector):
         row.host, row.status = connector["host"], "attaching"
         self._set(row.volume_id, "attaching")
+        self._step("Cinder stores the connection")  # the API does that, after cinder-volume has done the rest
+        row.connection = {"driver_volume_type": "iscsi", "for": row.host}
 
     def _complete(self, id_):
         self._row(id_).status = "attached"
@@ -96,8 +100,7 @@ class Cinder:
 
     def _show(self, id_):
         row = self._row(id_)
-        connection = {"driver_volume_type": "iscsi", "for": row.host} if row.host else {}
-        return SimpleNamespace(**vars(row), to_dict=lambda: {"id": id_, "connection_info": dict(connection)})
+        return SimpleNamespace(**vars(row), to_dict=lambda: {"id": id_, "connection_info": dict(row.connection)})
 
     def _list(self, search_opts):
         own = (each for each in self.rows.values() if each.server == search_opts["instance_id"])

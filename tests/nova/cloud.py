@@ -26,7 +26,7 @@ from nova import conf, context, objects, service, test
 from quorate.cluster.releases import RELEASES
 from quorate.node.evacuation import nova as client
 from quorate.node.evacuation import recovery, stages
-from quorate.node.interrupted import in_nova, rounds
+from quorate.node.interrupted import in_nova, lost_answers, rounds
 from quorate.node.patches.corrections import apparmor, paused_servers
 from quorate.node.patches.safety import (
     compute_record,
@@ -57,7 +57,7 @@ sys.modules["libvirt"] = types.SimpleNamespace(libvirtError=OSError)
 with mock.patch("nova.virt.libvirt.driver.LibvirtDriver", Hypervisor):
     install(shared_disks, apparmor)
 install(evacuation_records, fenced_nodes, compute_record, evacuation_target, failed_cells, paused_servers, rounds)
-install(server_lists, unused_allocations)
+install(lost_answers, server_lists, unused_allocations)
 
 
 class Apis:

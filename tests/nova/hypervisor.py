@@ -108,6 +108,7 @@ class Hypervisor(fake.MediumFakeDriver):
 
     def destroy(self, context, instance, network_info, block_device_info=None, destroy_disks=True, **_):
         self.step("destroy")
+        self._volumes(block_device_info)
         self.instances.pop(instance.uuid, None)
         self.cleanup(context, instance, network_info, destroy_disks=destroy_disks)
 
@@ -226,13 +227,18 @@ class Hypervisor(fake.MediumFakeDriver):
     def _disk(self, instance):
         return self.cloud.root / "ceph" / instance.uuid if self.has_ceph else self.folder / instance.uuid / "disk"
 
+    def _volumes(self, devices):
+        connections = [each["connection_info"] for each in driver.block_device_info_get_mapping(devices)]
+        if not all(each.get("driver_volume_type") for each in connections):
+            raise exception.VolumeDriverNotFound(driver_type=None)
+        return {each["serial"] for each in connections}
+
     def _define(self, instance, devices, is_on):
         self.step("define")
         if not self._disk(instance).exists():
             raise exception.DiskNotFound(location=str(self._disk(instance)))
         if instance.uuid in self.instances and self._domain(instance).state == RUNNING:
             raise exception.InstanceExists(name=instance.uuid)
-        volumes = {each["connection_info"]["serial"] for each in driver.block_device_info_get_mapping(devices)}
         state = RUNNING if is_on else SHUTDOWN
-        self.instances[instance.uuid] = Domain(instance.uuid, state, self._disk(instance), volumes)
+        self.instances[instance.uuid] = Domain(instance.uuid, state, self._disk(instance), self._volumes(devices))
         self.cloud.look_at_domains()

@@ -1,7 +1,9 @@
 """After an evacuation, a server runs on one node, with its data. A deleted one runs on none."""
 
+import json
 from unittest import mock
 
+from cinderclient.exceptions import ClientException
 from nova.db.main import api as database
 from nova.db.main import models
 
@@ -10,7 +12,7 @@ from quorate.node.evacuation import stages
 from quorate.node.evacuation.survey import survey
 from quorate.node.patches.safety import evacuation_target
 
-from . import cloud
+from . import cloud, invariants
 
 
 class Evacuations(cloud.Cloud):
@@ -63,6 +65,46 @@ class Evacuations(cloud.Cloud):
         self.server = other
         self.evacuate("cmp2")
         self.assertEqual("cmp2", self.record().host)
+
+
+class AfterAFailedResize(cloud.Cloud):
+    """The server has had a hard reboot on cmp2. Its attachment lacks a connection, and cmp1 still has a domain."""
+
+    def setUp(self):
+        super().setUp()
+        self.attach(self.cinder.new())
+        self.nova.disable(self.nova.services()["cmp3"], "so that only two nodes are left")
+
+        def before_step(_program, what):
+            if what == "Cinder stores the connection":
+                self.machines.before_step = None
+                raise ClientException(413)
+
+        self.machines.before_step = before_step
+        self.act("resize", flavorRef="2")
+        self.assertEqual("error", self.record().vm_state)
+        self.act("reboot", type="HARD")
+        self.assertEqual(("cmp2", ["cmp1", "cmp2"]), (self.record().host, self.domains()))
+
+    def assert_returns_at_once(self):
+        self.fence("cmp2")
+        self.broken.add("cmp2")
+        self.run_for(2 * cloud.TICK)
+        self.assertEqual(("cmp1", []), (self.record().host, invariants.unsettled(self)))
+
+    def test_the_first_evacuation_succeeds(self):
+        self.assert_returns_at_once()
+
+    def test_a_connection_that_an_earlier_release_has_emptied(self):
+        (device,) = (each for each in self.record().get_bdms() if each.volume_id)
+        device.connection_info = json.dumps({"serial": device.volume_id})
+        device.save()
+        self.assert_returns_at_once()
+
+    def test_the_volume_is_connected_again_without_an_evacuation(self):
+        self.run_for(400, 100)
+        self.act("reboot", type="HARD")
+        self.assertEqual(("active", ["in-use"]), (self.record().vm_state, [*self.cinder.states.values()]))
 
 
 class WithALocalDisk(cloud.Cloud):

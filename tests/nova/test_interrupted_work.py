@@ -5,7 +5,13 @@ There are hundreds of trials. `make nova` runs a part of them, and `make nova EV
 
 import contextlib
 import os
+from unittest import mock
 
+from cinderclient.exceptions import ClientException
+from neutronclient.common.exceptions import NeutronClientException as NeutronError
+from oslo_messaging import MessagingTimeout
+
+from nova import objects
 from quorate.node.shared.errors import Failed
 
 from . import cloud, invariants
@@ -15,6 +21,8 @@ from .machines import CONTROLLER
 EVERY, FIRST = (int(os.environ.get(name) or usual) for name, usual in (("EVERY", 13), ("FIRST", 0)))
 FAULTS = ("kill", "reboot", "loss")
 """After a reboot, the node is back before it is fenced. After a loss it isn't, until the server has had its chance."""
+UNANSWERED = {"Cinder": ClientException(502), "Instance.save": MessagingTimeout("no conductor")}
+"""By the start of a step: its error if the controller fails that works on the request."""
 
 
 class InCeph(cloud.Cloud):
@@ -26,17 +34,21 @@ class InCeph(cloud.Cloud):
         self.volume = self.cinder.new()
         self.attach(self.volume)
 
-    def interrupt(self, request, state="active"):
+    def interrupt(self, request, state="active", errors=()):
         trials, steps, failed = Trials(self), [], []
 
         def before_step(program, what):
             peers = {"cmp1", "cmp2"} - {program} if what.startswith(("message", "hand over")) else ()
             of_program = ("kill",) if program == CONTROLLER else FAULTS
-            for name, fault in (*((program, it) for it in of_program), *((it, "loss") for it in sorted(peers))):
+            faults = [*((program, it) for it in of_program), *((it, "loss") for it in sorted(peers))]
+            faults += [(CONTROLLER, it) for it in errors if what.startswith(it) and program != CONTROLLER]
+            for name, fault in faults:
                 steps.append(title := f"{len(steps)}: {fault} of {name} before {what} on {program}")
                 if (len(steps) - 1) % EVERY == FIRST and trials.fork(title):
                     self.machines.before_step = None
                     failed.extend((name, fault))
+                    if fault in errors:
+                        raise errors[fault]
                     self.kill(name) if fault == "kill" else self.cut_power(name)
                     return
 
@@ -68,7 +80,7 @@ class InCeph(cloud.Cloud):
         self.run_until(lambda: not invariants.unsettled(self) and not self.said, 400)
 
     def test_a_resize(self):
-        self.interrupt(lambda: self.act("resize", flavorRef="2"), "active resized")
+        self.interrupt(lambda: self.act("resize", flavorRef="2"), "active resized", UNANSWERED)
 
     def test_a_confirmation(self):
         self.resize()
@@ -76,7 +88,7 @@ class InCeph(cloud.Cloud):
 
     def test_a_revert(self):
         self.resize()
-        self.interrupt(lambda: self.act("revertResize"), "active resized")
+        self.interrupt(lambda: self.act("revertResize"), "active resized", UNANSWERED)
 
     def test_a_live_migration(self):
         self.interrupt(lambda: self.act("os-migrateLive", host=None, block_migration="auto"))
@@ -102,3 +114,28 @@ class InCeph(cloud.Cloud):
 class WithLocalDisks(InCeph):
     has_ceph = False
     test_an_attachment = test_a_detachment = test_a_snapshot = test_a_stop_and_a_start = None
+
+
+class LostAnswers(cloud.Cloud):
+    def test_a_finished_resize_still_waits_for_its_confirmation(self):
+        save = objects.Instance.save
+
+        def without_an_answer(server, *arguments, **options):
+            is_last = "vm_state" in server.obj_what_changed() and server.vm_state == "resized"
+            save(server, *arguments, **options)
+            if is_last:
+                raise MessagingTimeout("no conductor")
+
+        with mock.patch.object(objects.Instance, "save", without_an_answer):
+            self.act("resize", flavorRef="2")
+        self.run_for(300, 100)
+        self.assertEqual(("resized", []), (self.record().vm_state, invariants.unsettled(self)))
+
+    def test_a_stopped_server_stays_stopped_after_a_revert(self):
+        self.act("os-stop")
+        self.act("resize", flavorRef="2")
+        with mock.patch("nova.network.neutron.API.migrate_instance_finish", side_effect=NeutronError(status_code=502)):
+            self.act("revertResize")
+        self.run_for(cloud.TICK)
+        server = self.record()
+        self.assertEqual(("cmp1", "stopped", []), (server.host, server.vm_state, invariants.unsettled(self)))

@@ -106,7 +106,9 @@ def _attach(manager: Any, context: Any, server: Any, device: Any) -> None:
     if volume.status == DETACHING:
         api.roll_detaching(context, volume.id)
     hosts = {each["attachment_id"]: each["host_name"] for each in volume.attachments}
-    ready = [each for each in known if hosts.get(each) == server.host]
+    # An attachment has its host before it has its connection. If Cinder's API fails in between, it never gets one.
+    own = (each for each in known if hosts.get(each) == server.host)
+    ready = [each for each in own if api.attachment_get(context, each)["connection_info"]]
     usable = ready or [each for each, status in known.items() if status == RESERVED]
     if device.attachment_id not in usable:
         device.attachment_id = usable[0] if usable else api.attachment_create(context, volume.id, server.uuid)["id"]

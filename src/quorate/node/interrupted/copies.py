@@ -23,6 +23,9 @@ def has_local_disk(server: Any) -> bool:
 def remove(manager: Any, context: Any, server: Any) -> None:
     """Stops and undefines the domain. The folder would block a live migration to this node."""
     devices = manager._get_instance_block_device_info(context, server)
+    # Without the type of its connection, Nova can't disconnect a volume, and would keep the domain.
+    volumes = devices["block_device_mapping"]
+    volumes[:] = [each for each in volumes if each["connection_info"].get("driver_volume_type")]
     manager.driver.destroy(context, server, server.get_network_info(), devices, destroy_disks=bool(server.deleted))
     if not has_local_disk(server):
         for each in folders(server):

@@ -39,14 +39,14 @@ def records(context: Any, **filters: object) -> list[Any]:
 
 def involving(context: Any, host: str) -> list[Any]:
     """The moves from or to this node that haven't ended."""
-    return [*filter(_is_between_nodes, records(context, host=host, status=[*outcome.OPEN, outcome.DONE]))]
+    return [*filter(is_between_nodes, records(context, host=host, status=[*outcome.OPEN, outcome.DONE]))]
 
 
 def unfinished(context: Any, server: Any) -> Any:
     """The record of the server's present task, or of its confirmation. None if it has neither."""
     task = _task(server)
     latest = next(iter(records(context, instance_uuid=server.uuid)), None) if task else None
-    if not latest or not _is_between_nodes(latest) or (task == outcome.LIVE) != latest.is_live_migration:
+    if not latest or not is_between_nodes(latest) or (task == outcome.LIVE) != latest.is_live_migration:
         return None
     states: Iterable[str] = {
         outcome.CONFIRMING: (outcome.CONFIRMING, "confirmed", outcome.INTERRUPTED),
@@ -193,7 +193,7 @@ def _task(server: Any) -> str:
     return outcome.CONFIRMING if (server.vm_state, server.task_state) == ("resized", None) else ""
 
 
-def _is_between_nodes(record: Any) -> bool:
+def is_between_nodes(record: Any) -> bool:
     """Nova alone handles a resize on one node."""
     return record.migration_type != "evacuation" and record.source_compute not in (None, record.dest_compute)
 

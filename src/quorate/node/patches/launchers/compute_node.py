@@ -14,7 +14,7 @@ import time
 from importlib import import_module
 from typing import Any
 
-from quorate.node.interrupted import rounds
+from quorate.node.interrupted import lost_answers, rounds
 from quorate.node.patches.corrections import (
     apparmor,
     compute_identity,
@@ -74,7 +74,7 @@ def connect_with_events(connect: Any, self: Any) -> Any:
 
 install(await_placement, connect_with_events, neutron_retries, compute_identity, compute_record, snapshot_locations)
 install(shared_disks, stale_calls, apparmor.report, server_folders, paused_servers, rounds, fenced_nodes.bar_start)
-install(unused_allocations)
+install(lost_answers, unused_allocations)
 if os.environ.get("QUORATE_EVACUATE"):
     install(evacuation_target, crashed_servers)
 sys.exit(command.main())

@@ -11,7 +11,7 @@ from typing import Any
 
 from quorate.node.evacuation.stages import CLAIMED, FAILED
 from quorate.node.interrupted import attachments, copies
-from quorate.node.interrupted.in_nova import errors, log
+from quorate.node.interrupted.in_nova import errors, log, objects
 from quorate.node.patches.safety.evacuation_records import evacuations
 from quorate.node.patches.targets import wraps
 
@@ -30,6 +30,9 @@ def _rebuild_instance(rebuild: Any, self: Any, context: Any, **options: Any) -> 
         try:
             record.status, record.dest_compute = CLAIMED, self.host
             record.save()
+            server = objects().Instance.get_by_uuid(context.elevated(), record.instance_uuid)
+            if server.host != self.host:  # a failed resize leaves a domain, and Nova refuses such a target
+                _remove(self, context.elevated(), server)
             attachments.before_evacuation(self, context.elevated(), options["instance"])
             rebuild(self, context, **options)
         except errors().InvalidMigrationState as error:
@@ -63,7 +66,7 @@ def _conclude(manager: Any, context: Any, **filters: str) -> None:
     for record in evacuations(context, CLAIMED, **filters):
         if record.dest_compute != manager.host:
             continue
-        instance = import_module("nova.objects").Instance.get_by_uuid(context, record.instance_uuid)
+        instance = objects().Instance.get_by_uuid(context, record.instance_uuid)
         if instance.deleted or instance.host != manager.host:
             _remove(manager, context, instance)
             if not instance.deleted and (instance.task_state or "").startswith("rebuild"):
@@ -76,7 +79,7 @@ def _conclude(manager: Any, context: Any, **filters: str) -> None:
 def _remove(manager: Any, context: Any, instance: Any) -> None:
     """Stops and undefines this node's copy of a server. Its disks stay, unless it is deleted."""
     if manager.driver.instance_exists(instance):
-        log().warning("Removing the copy from an interrupted evacuation", instance=instance)
+        log().warning("Removing the copy from an interrupted evacuation or move", instance=instance)
         copies.remove(manager, context, instance)
 
 

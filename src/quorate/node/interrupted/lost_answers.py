@@ -1,0 +1,91 @@
+"""Lets a resize count as interrupted if one of its requests gets no answer, for example from a failed controller.
+
+Nova alone sets the server to ERROR, often after it has stopped it. Here the work ends as if nova-compute was killed,
+and `moves` finishes or undoes it. A refusal, such as one for lack of quota, still leads to ERROR.
+"""
+
+import contextlib
+import sys
+from collections.abc import Iterator
+from contextvars import ContextVar
+from importlib import import_module
+from typing import Any
+
+from quorate.node.interrupted import moves
+from quorate.node.interrupted.in_nova import log, objects, own_context
+from quorate.node.patches.targets import wraps
+
+NO_BACKEND = (502, 503, 504)
+"""HAProxy's statuses for a request without an answer."""
+STATUS_NAMES = ("code", "status_code", "http_status")
+"""In the errors of the clients of Cinder, Neutron and Keystone."""
+
+_move: ContextVar[Any] = ContextVar("move", default=None)
+
+
+class Interrupted(BaseException):
+    """It is no `Exception`, so that Nova's handlers leave the server's task and allocations as they are."""
+
+
+@wraps(
+    "nova.compute.manager",
+    "ComputeManager.prep_resize(self, context, ..., migration)",
+    "ComputeManager.resize_instance(self, context, ..., migration)",
+    "ComputeManager.finish_resize(self, context, ..., migration)",
+    "ComputeManager.revert_resize(self, context, ..., migration)",
+    "ComputeManager.finish_revert_resize(self, context, ..., migration)",
+)
+def _step(work: Any, self: Any, context: Any, *arguments: Any, **options: Any) -> None:
+    record: Any = options.get("migration")
+    token = _move.set(record)
+    try:
+        work(self, context, *arguments, **options)
+    except Interrupted as error:
+        log().warning("A resize was interrupted: %s", error.__cause__, instance_uuid=record.instance_uuid)
+        _revoke(self, record.instance_uuid)
+    finally:
+        _move.reset(token)
+
+
+def _revoke(manager: Any, uuid: str) -> None:
+    """Saves the wait for `IDLE_LIMIT`. Not if the request has ended the move, or has passed it to the other node."""
+    context = own_context()
+    server = objects().Instance.get_by_uuid(context, uuid)
+    if server.host == manager.host and server.task_state and (record := moves.unfinished(context, server)):
+        moves.revoke(record)
+
+
+@wraps(
+    "nova.compute.manager",
+    "errors_out_migration_ctxt(migration)",
+    "ComputeManager._error_out_instance_on_exception(self, context, instance, ...)",
+)
+@contextlib.contextmanager
+def _before_the_error_state(handler: Any, *arguments: Any, **options: Any) -> Iterator[None]:
+    with handler(*arguments, **options):
+        try:
+            yield
+        except Exception as error:
+            if (record := _move.get()) and moves.is_between_nodes(record) and is_unanswered(error):
+                raise Interrupted from error
+            raise
+
+
+@wraps("nova.compute.manager", "ComputeManager._delete_stashed_flavor_info(self, instance)")
+def _keep_the_old_state(delete: Any, self: Any, server: Any) -> None:
+    """The end of a revert must know whether the server was stopped."""
+    if not isinstance(sys.exception(), Interrupted):
+        delete(self, server)
+
+
+def is_unanswered(error: BaseException | None) -> bool:
+    """Also looks at the earlier errors, because Nova translates those of its clients."""
+    kinds = (
+        import_module("keystoneauth1.exceptions").ConnectionError,
+        import_module("oslo_messaging").MessagingTimeout,
+    )
+    while error:
+        if isinstance(error, kinds) or any(getattr(error, name, None) in NO_BACKEND for name in STATUS_NAMES):
+            return True
+        error = error.__context__
+    return False
