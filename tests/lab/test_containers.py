@@ -72,6 +72,14 @@ def test_an_isolated_node_gives_up_the_address_and_it_moves_without_fencing(gale
 
 
 @pytest.mark.long
+def test_the_address_waits_while_a_node_without_corosync_still_has_it(galera: Site) -> None:
+    make_ready(galera)
+    (owner,) = (each for each in NODES if " secondary " in galera.on(each, "ip", "-4", "address"))
+    report = galera.json("drill", "corosync-kill", "--on", owner)
+    assert (report["result"], len(report["audit"]["holders"]["database-address"])) == ("kept", 2)
+
+
+@pytest.mark.long
 def test_a_killed_server_is_evicted_before_its_time_out(galera: Site) -> None:
     galera.await_ready()
     galera.on("ctl1", "pkill", "-KILL", "mariadbd")

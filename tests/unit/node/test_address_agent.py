@@ -1,5 +1,6 @@
 """The agent for floating addresses, run as by Pacemaker, on a node with two networks: a namespace of its own."""
 
+import json
 import os
 import subprocess
 import sys
@@ -10,6 +11,8 @@ from pathlib import Path
 import pytest
 from tests.programs import need
 from tests.waiting import await_that
+
+from quorate.design import membership
 
 from .agents import (
     ERR_CONFIGURED,
@@ -197,3 +200,20 @@ def test_an_address_is_vacant_when_no_host_answers_for_it(node: Node) -> None:
     assert subprocess.check_output(command) == b"True\n"
     node.ip("address", "add", "10.20.0.100/32", "dev", "peer")
     assert subprocess.check_output(command) == b"False\n"
+
+
+@needs_root
+@pytest.mark.parametrize(("listed", "waits"), [("10.20.0.100/24", True), ("110.20.0.100/24", False), (None, False)])
+def test_only_an_address_that_moves_without_fencing_waits(node: Node, tmp_path: Path, listed, waits) -> None:
+    """Pacemaker gives an agent none of the resource's meta-attributes."""
+    need(SEND_ARP)
+    settings, vacancy, called = tmp_path / "membership.json", tmp_path / "await-vacancy", tmp_path / "called"
+    if listed:
+        settings.write_text(json.dumps({"addresses": {"api-address": listed}}))
+    script(vacancy, f'#!/bin/sh\n(echo "$@"; ip address show to "$2") >{called}\n')
+    own = {membership.SETTINGS: str(settings), membership.VACANCY: str(vacancy)}
+    agent = installed_script(tmp_path, "address", own, OCF_RESKEY_ip="10.20.0.100", OCF_RESKEY_cidr_netmask="24")
+    agent = replace(agent, interpreter=("ip", "netns", "exec", node.name, "/bin/sh"))
+    assert agent("start").returncode == SUCCESS
+    assert agent("stop").returncode == SUCCESS
+    assert (called.exists() and called.read_text()) == (waits and "management 10.20.0.100\n")

@@ -10,6 +10,7 @@
 # - Gratuitous ARP packets announce the address after a start, and again with each monitor. If another host has used the
 #   address, clients and routers learn the right one in that time. They may otherwise keep a wrong entry for hours.
 # - With `requires=quorum`, the last owner may not be fenced yet. A start then waits until no other host has the address.
+#   Pacemaker doesn't pass that attribute to agents, so the list of these addresses comes from membership.json.
 # - If the resource has a program in /usr/lib/quorate/before-stop, a stop runs that first. Its argument is the name of a
 #   file that it may create. If it has, it is called again with `undo` when the address is gone.
 
@@ -29,7 +30,7 @@ start() {
     if [ -z "$interface" ]; then
         find_interface up to "$ip/$prefix"
         [ "$interface" ] || fail "no interface that is up has an address in the network of $ip/$prefix"
-        [ "${OCF_RESKEY_CRM_meta_requires-}" != quorum ] || /usr/lib/quorate/await-vacancy "$interface" "$ip"
+        ! grep -qsF "\"$ip/$prefix\"" /etc/quorate/membership.json || /usr/lib/quorate/await-vacancy "$interface" "$ip"
         why=$(ip address add "$ip/$prefix" broadcast + dev "$interface" 2>&1) || fail "ip address add: $why"
     fi
     announce 5
