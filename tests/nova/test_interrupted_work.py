@@ -131,6 +131,24 @@ class LostAnswers(cloud.Cloud):
         self.run_for(300, 100)
         self.assertEqual(("resized", []), (self.record().vm_state, invariants.unsettled(self)))
 
+    def test_the_event_of_the_step_may_fail_too(self):
+        finish, reported = objects.InstanceActionEvent.pack_action_event_finish, []
+
+        def without_an_answer(*arguments, exc_val, **options):
+            if exc_val:
+                reported.append(exc_val)
+                raise MessagingTimeout("no conductor")
+            return finish(*arguments, exc_val=exc_val, **options)
+
+        with (
+            mock.patch.object(objects.InstanceActionEvent, "pack_action_event_finish", without_an_answer),
+            mock.patch("nova.network.neutron.API.migrate_instance_finish", side_effect=NeutronError(status_code=502)),
+        ):
+            self.act("resize", flavorRef="2")
+        self.assertEqual(["NeutronClientException"], reported, "a message to a conductor can't carry an object")
+        self.run_for(cloud.TICK)
+        self.assertEqual([], invariants.unsettled(self))
+
     def test_a_stopped_server_stays_stopped_after_a_revert(self):
         self.act("os-stop")
         self.act("resize", flavorRef="2")

@@ -71,6 +71,16 @@ def _before_the_error_state(handler: Any, *arguments: Any, **options: Any) -> It
             raise
 
 
+@wraps("nova.compute.utils", "EventReporter.__exit__(self, exc_type, exc_val, exc_tb)")
+def _report_the_cause(report: Any, self: Any, kind: Any, error: Any, traceback: Any) -> Any:
+    """Nova can send only an `Exception` to a conductor. An error of this report must not replace `Interrupted`."""
+    if not isinstance(error, Interrupted):
+        return report(self, kind, error, traceback)
+    with contextlib.suppress(Exception):
+        report(self, type(error.__cause__), error.__cause__, traceback)
+    return False
+
+
 @wraps("nova.compute.manager", "ComputeManager._delete_stashed_flavor_info(self, instance)")
 def _keep_the_old_state(delete: Any, self: Any, server: Any) -> None:
     """The end of a revert must know whether the server was stopped."""
