@@ -205,7 +205,7 @@ def test_an_address_is_vacant_when_no_host_answers_for_it(node: Node) -> None:
 @needs_root
 @pytest.mark.parametrize(("listed", "waits"), [("10.20.0.100/24", True), ("110.20.0.100/24", False), (None, False)])
 def test_only_an_address_that_moves_without_fencing_waits(node: Node, tmp_path: Path, listed, waits) -> None:
-    """Pacemaker gives an agent none of the resource's meta-attributes."""
+    """Pacemaker doesn't pass `requires` to the agent."""
     need(SEND_ARP)
     settings, vacancy, called = tmp_path / "membership.json", tmp_path / "await-vacancy", tmp_path / "called"
     if listed:

@@ -15,16 +15,16 @@ from quorate.node.interrupted import moves
 from quorate.node.interrupted.in_nova import log, objects, own_context
 from quorate.node.patches.targets import wraps
 
-NO_BACKEND = (502, 503, 504)
+GATEWAY_ERRORS = (502, 503, 504)
 """HAProxy's statuses for a request without an answer."""
-STATUS_NAMES = ("code", "status_code", "http_status")
+STATUS_ATTRIBUTES = ("code", "status_code", "http_status")
 """In the errors of the clients of Cinder, Neutron and Keystone."""
 
 _move: ContextVar[Any] = ContextVar("move", default=None)
 
 
 class Interrupted(BaseException):
-    """It is no `Exception`, so that Nova's handlers leave the server's task and allocations as they are."""
+    """Not an `Exception`, so that Nova's handlers leave the server's task and allocations as they are."""
 
 
 @wraps(
@@ -48,7 +48,7 @@ def _step(work: Any, self: Any, context: Any, *arguments: Any, **options: Any) -
 
 
 def _revoke(manager: Any, uuid: str) -> None:
-    """Saves the wait for `IDLE_LIMIT`. Not if the request has ended the move, or has passed it to the other node."""
+    """Lets `moves` continue before `IDLE_LIMIT`, unless the move has ended or the other node has the server."""
     context = own_context()
     server = objects().Instance.get_by_uuid(context, uuid)
     if server.host == manager.host and server.task_state and (record := moves.unfinished(context, server)):
@@ -66,7 +66,7 @@ def _before_the_error_state(handler: Any, *arguments: Any, **options: Any) -> It
         try:
             yield
         except Exception as error:
-            if (record := _move.get()) and moves.is_between_nodes(record) and is_unanswered(error):
+            if (record := _move.get()) and moves.is_between_nodes(record) and _is_unanswered(error):
                 raise Interrupted from error
             raise
 
@@ -76,8 +76,10 @@ def _report_the_cause(report: Any, self: Any, kind: Any, error: Any, traceback: 
     """Nova can send only an `Exception` to a conductor. An error of this report must not replace `Interrupted`."""
     if not isinstance(error, Interrupted):
         return report(self, kind, error, traceback)
-    with contextlib.suppress(Exception):
+    try:
         report(self, type(error.__cause__), error.__cause__, traceback)
+    except Exception as failure:
+        log().warning("The event of an interrupted resize can't be stored: %r", failure)
     return False
 
 
@@ -88,14 +90,14 @@ def _keep_the_old_state(delete: Any, self: Any, server: Any) -> None:
         delete(self, server)
 
 
-def is_unanswered(error: BaseException | None) -> bool:
+def _is_unanswered(error: BaseException | None) -> bool:
     """Also looks at the earlier errors, because Nova translates those of its clients."""
     kinds = (
         import_module("keystoneauth1.exceptions").ConnectionError,
         import_module("oslo_messaging").MessagingTimeout,
     )
     while error:
-        if isinstance(error, kinds) or any(getattr(error, name, None) in NO_BACKEND for name in STATUS_NAMES):
+        if isinstance(error, kinds) or any(getattr(error, name, None) in GATEWAY_ERRORS for name in STATUS_ATTRIBUTES):
             return True
         error = error.__context__
     return False
